@@ -159,7 +159,9 @@ export const environmentSchema = z.strictObject({
   failover: failoverSchema.optional(),
   tier: tierSchema
     .optional()
-    .describe("How strictly the stack is validated; defaults to the environment's name if it is a tier, otherwise to production"),
+    .describe(
+      "How strictly the stack is validated; defaults to the environment's name if it is a tier, otherwise to production",
+    ),
   registry: registrySchema.optional(),
   images: z
     .record(z.string().min(1), z.string().min(1))

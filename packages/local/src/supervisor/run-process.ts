@@ -1,15 +1,11 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { closeSync, openSync, readlinkSync } from 'node:fs'
-import { join } from 'node:path'
+import { closeSync, openSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { variableOfKey } from '@windlass/interfaces/process-environment'
 import type { StopSignal } from '@windlass/interfaces/stop-signal'
-import { readFileIfPresent } from '../files/atomic-file.ts'
-import { directoryChanges } from '../files/directory-changes.ts'
-import { ifReadable, realDirectory } from '../files/file-facts.ts'
 import { dataDirectoryVariable } from '../files/home.ts'
-import { appendMark, presentMark } from '../logs/log-times.ts'
+import { recordTimes } from '../logs/record-times.ts'
 import { drainContainer } from '../processes/containers.ts'
 import { withMounts } from '../processes/private-mounts.ts'
 import { drainGroup } from '../processes/process-group.ts'
@@ -18,6 +14,7 @@ import { containerOf } from '../state/container-records.ts'
 import type { DesiredReplica, Launch } from '../state/desired-set.ts'
 import { isNodeProgram } from '../state/render-desired.ts'
 import type { ProcessExit, ReplicaStatus } from '../state/set-status.ts'
+import { staleLockVariables } from './postgres-lock.ts'
 import type { Program } from './program-place.ts'
 import { explainStartFailure } from './start-failure.ts'
 
@@ -169,53 +166,4 @@ export function adoptProcess(identity: ProcessIdentity, logPath: string): Proces
 async function endOfAdopted(identity: ProcessIdentity): Promise<EndOfProcess> {
   while (isRunning(identity)) await delay(adoptedLookMs)
   return { code: null, signal: null }
-}
-
-const lookMs = 500
-/** Lines that follow each other within this time share a mark, so that a busy program costs the supervisor little. */
-const pauseMs = 10
-/** A write this long after the last look means that the supervisor was absent or blocked. */
-const lateMs = 1_000
-
-/** Records when a log grows, until its process has ended. `isNew` says that the log has no lines from before the call. */
-export async function recordTimes(logPath: string, ended: Promise<unknown>, isNew: boolean): Promise<void> {
-  let lookedAtMs = isNew ? Date.now() : 0
-  let markedBytes: number | undefined
-  const markGrowth = (): boolean => {
-    try {
-      const mark = presentMark(logPath)
-      const hasGrown = mark.endBytes !== markedBytes
-      if (hasGrown) appendMark(logPath, { ...mark, isLate: mark.timeMs - lookedAtMs > lateMs })
-      markedBytes = mark.endBytes
-      lookedAtMs = Date.now()
-      return hasGrown
-    } catch {
-      // A full disk must not end the supervision. A later mark covers these lines.
-      return false
-    }
-  }
-  const over = new AbortController()
-  void ended.then(() => {
-    markGrowth()
-    over.abort()
-  })
-  while (!over.signal.aborted) {
-    // The file is not watched during the pause, because each write would wake this process.
-    for await (const _ of directoryChanges([logPath], lookMs, over.signal)) if (markGrowth()) break
-    await delay(pauseMs)
-  }
-}
-
-/**
- * Returns the variable with which the preset's PostgreSQL disregards the process number in a lock file that a power cut has left. It would
- * otherwise refuse to start while any process or thread of its user has that number. Its check of the shared memory still guards the data,
- * whereas deleting the file has races.
- */
-function staleLockVariables(dataDirectory: string): Readonly<Record<string, string>> {
-  const cluster = join(dataDirectory, 'postgres')
-  // A server in single-user mode writes its number with a minus sign.
-  const [, pid] = /^-?(\d+)\n/.exec(ifReadable(() => readFileIfPresent(join(cluster, 'postmaster.pid'))) ?? '') ?? []
-  if (pid === undefined || process.platform !== 'linux') return {}
-  const isServer = ifReadable(() => readlinkSync(`/proc/${pid}/cwd`)) === realDirectory(cluster)
-  return isServer ? {} : { PG_GRANDPARENT_PID: pid }
 }

@@ -1,14 +1,10 @@
 import type { ObservedChain } from '@windlass/facts/ask-chains'
 import { nodeFindings, stallFindings } from '@windlass/facts/chain-findings'
-import { withKeyFindings } from '@windlass/facts/key-findings'
 import { ownNodeFindings } from '@windlass/facts/own-node-findings'
 import { sharedKeyFindings, stoppedKeyFindings } from '@windlass/facts/shared-key-findings'
-import { powerOf } from '@windlass/facts/voting-power'
 import { firstLine } from '@windlass/interfaces/log-text'
-import { hasDoppelganger } from '@windlass/target/condition'
-import type { ObservedResource } from '@windlass/target/observation'
 import { stoppedNames } from '../gates/reported-keys.ts'
-import { isAllStopped, serves, stoppedNeed, stoppedNotes } from '../plan/replica-state.ts'
+import { serves, stoppedNeed, stoppedNotes } from '../plan/replica-state.ts'
 import { outsideStops } from '../plan/resource/outside-stops.ts'
 import { workloadsOf } from '../plan/workloads.ts'
 import { brokenOffRelease, expectedRelease } from '../records/history.ts'
@@ -24,6 +20,7 @@ import { crashFindings } from './subjects/crash-findings.ts'
 import { endpointFindings } from './subjects/network-findings.ts'
 import { resourceFindings, strandedFindings } from './subjects/resource-findings.ts'
 import { routeFindings } from './subjects/route-findings.ts'
+import { unseenVoteFindings, withSignerFindings } from './subjects/signer-findings.ts'
 import { withStallRemedy } from './subjects/stall-remedies.ts'
 import { usageFindings } from './subjects/usage-findings.ts'
 
@@ -184,37 +181,4 @@ export function notesOnStops({ observation, replacedByCompose: replaced = [] }: 
     all.filter(({ component }) => !replaced.some((one) => one.component === component)),
     all,
   )
-}
-
-/** Adds the problems of the keys of a release to its other findings. */
-function withSignerFindings(findings: readonly Finding[], snapshot: ReleaseSnapshot): readonly Finding[] {
-  const { resources = [] } = snapshot.observation ?? {}
-  const stopped = resources.filter(isAllStopped).map(({ component }) => component)
-  return [
-    ...(snapshot.foreignVotes ?? []),
-    ...resources.flatMap(doppelgangers),
-    ...withKeyFindings(findings, { ...snapshot, stopped }).map(withSeverity),
-  ]
-}
-
-function doppelgangers({ component, stopped = [] }: ObservedResource): readonly Finding[] {
-  return stopped.filter(hasDoppelganger).map(({ name, readiness }) => {
-    const facts = `${name} ${readiness.detail}`
-    return findingFor('doppelganger', { component, replica: name, facts, suspects: [] })
-  })
-}
-
-/** The file is read every few seconds. */
-const firstReadMs = 10_000
-
-/** Finds the nodes that vote, but not into the file that `lastVote` names. */
-function unseenVoteFindings({ unseenVotes = [], chains = [], observation, atMs }: ReleaseSnapshot): readonly Finding[] {
-  const replicas = observation?.resources.flatMap((resource) => resource.replicas) ?? []
-  return unseenVotes.flatMap(({ replica, path }): readonly Finding[] => {
-    const chain = chains.find(({ facts }) => facts.nodes.some((node) => node.name === replica && powerOf(node)))
-    const sinceMs = replicas.find(({ name }) => name === replica)?.readiness.sinceMs ?? atMs
-    if (chain === undefined || atMs - sinceMs < firstReadMs) return []
-    const facts = `${replica} has voting power, but no vote was seen in ${path}, so \`lastVote\` guards nothing`
-    return [findingFor('vote-unseen', { component: chain.component, subject: replica, facts, suspects: [] })]
-  })
 }

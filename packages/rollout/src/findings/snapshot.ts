@@ -5,17 +5,14 @@ import { askValidatorKeys, type KeyReport } from '@windlass/facts/ask-keys'
 import { whyTooDifficult } from '@windlass/facts/block-pace'
 import { withDeadline } from '@windlass/facts/clock'
 import type { Unverified } from '@windlass/facts/gate-state'
-import { networkHeightOf } from '@windlass/facts/node-phase'
 import { observeRunningChains } from '@windlass/facts/running-chains'
 import { powerOf } from '@windlass/facts/voting-power'
 import type { AddressLimits } from '@windlass/interfaces/daily-limit'
 import { guardsVote } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
-import type { Rendered } from '@windlass/target/resource'
 import type { Survey, SurveyPart } from '@windlass/target/survey'
 import type { LeaseHolder, UnseenVote } from '@windlass/target/target'
 import { type Baseline, readBaseline } from '../gates/baseline-record.ts'
-import { findForeignVote } from '../gates/own-votes.ts'
 import { holdsVotingKeys } from '../gates/voter-witnesses.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import { type DeployProgress, readDeployProgress } from '../records/deploy-progress.ts'
@@ -36,6 +33,7 @@ import { chainsOf, stoppedVoters } from './observe-chains.ts'
 import { askRoutes } from './route-results.ts'
 import { replacedByCompose, secondInstanceFindings } from './second-instances.ts'
 import { askDetectors, type SeenMonitor } from './subjects/detector-findings.ts'
+import { askForeignVoteFindings } from './subjects/foreign-vote-findings.ts'
 import { type AskedRelease, askEndpoints, type EndpointsSeen } from './subjects/network-findings.ts'
 import { askWatcher } from './subjects/receiver-findings.ts'
 import { askServices } from './subjects/service-findings.ts'
@@ -307,27 +305,4 @@ async function measure({ target, clock, signal }: TargetContext, ms: number): Pr
   const reason = `use and volumes did not answer within ${Math.ceil(ms / 1_000)} s`
   const gaps = parts.map((part) => ({ part, reason }))
   return { atMs: clock.nowMs(), containers: [], volumes: [], machines: [], gaps }
-}
-
-/** Finds the nodes that crash or lag behind while something else votes with their key. They would sign twice once they recover. */
-async function askForeignVoteFindings(
-  context: TargetContext & { readonly rendered: Rendered; readonly observation: Observation },
-  chains: readonly ObservedChain[],
-): Promise<readonly Finding[]> {
-  const { rendered, observation } = context
-  const signers = chains.filter(({ spec }) => holdsVotingKeys(spec) && !spec.external)
-  const queries = signers.flatMap(({ component, resource, spec, facts }) => {
-    const bestHeight = Math.max(...chains.map((chain) => networkHeightOf(chain.facts)))
-    const following = facts.nodes.filter((node) => node.state === 'answers' && node.status.height + 1 >= bestHeight)
-    const { replicas = [] } = observation.resources.find(({ id }) => id === resource) ?? {}
-    return replicas
-      .filter(({ name }) => !following.some((node) => node.name === name))
-      .map(async ({ name: replica }): Promise<readonly Finding[]> => {
-        const vote = await findForeignVote(context, { rendered, observation, spec, replica })
-        if (vote?.state !== 'yes') return []
-        const facts = `the key of ${replica} votes elsewhere: ${vote.witness} has a vote at height ${vote.height} that ${replica} has not cast`
-        return [findingFor('foreign-vote', { component, replica, facts, suspects: [] })]
-      })
-  })
-  return (await Promise.all(queries)).flat()
 }

@@ -1,6 +1,4 @@
 import { CodedError } from '@windlass/errors/coded-error'
-import { maySign } from '@windlass/interfaces/signing'
-import type { Holder } from '@windlass/target/claim'
 import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
 import type { ObservedResource } from '@windlass/target/observation'
 import { change } from '../change/change.ts'
@@ -8,6 +6,7 @@ import type { ChangeContext, Hold } from '../change/change-context.ts'
 import { headingOf, holdLocks } from '../change/hold-locks.ts'
 import { laterRoles, type Roles, readRoles, unseenClusters, writeRoles } from '../records/roles.ts'
 import { findBackups, newestBackups, volumesOf } from '../run/choose-backups.ts'
+import { doubleSigningRefusal, failoverRule } from '../safety/failover-rule.ts'
 import { consentsOf } from '../store/consent.ts'
 import { type ComponentRestore, readRestore, refuseOpenRestores } from '../store/restore-record.ts'
 import { readSigners } from '../store/signer-record.ts'
@@ -205,39 +204,4 @@ async function runStep(
       details: { step, cluster: changeContext.name, kind, resource: failure?.resource, code: failure?.code },
     },
   )
-}
-
-/** The signers involved in a failover. They need their own rule, because each plan sees only one cluster. */
-interface KeysOfFailover {
-  /** The holders that the next active cluster will run. */
-  readonly wanted: readonly Holder[]
-  /** The signers that any answering cluster has on record. */
-  readonly signers: readonly Holder[]
-  readonly isMoved: (holder: Holder) => boolean
-  /** The clusters that the user has declared to be down, without Windlass having seen them stop. */
-  readonly unseen: readonly string[]
-}
-
-/** Every failover passes this rule before it changes anything. */
-export const failoverRule = {
-  /** Says why a key may sign twice. There is no risk if every signer stays where it is, and every cluster answers. */
-  riskOf({ wanted, signers, isMoved, unseen }: KeysOfFailover): string | undefined {
-    const hasSigned = ({ id, signs }: Holder) => signs !== 'no' && signers.some((signer) => signer.id === id)
-    const signing = wanted.filter((holder) => maySign(holder.signs) || hasSigned(holder))
-    if (unseen.length > 0 && signing.length > 0)
-      return `${namesOf(signing)} may sign, and Windlass cannot see that ${unseen.join(', ')} has stopped.`
-    // Even the last backup is taken while the signer still votes.
-    const moved = signing.filter(isMoved)
-    return moved.length > 0 ? `${namesOf(moved)} may sign, and would start without the last vote.` : undefined
-  },
-}
-
-function doubleSigningRefusal(risk: string): CodedError {
-  return new CodedError('ROLLOUT_FAILOVER_SIGNS', `${risk} A key that signs twice is punished.`, {
-    hint: 'Nothing was changed. Make sure that no key runs in two places or votes again at a past height, then pass --accept-double-signing.',
-  })
-}
-
-function namesOf(holders: readonly Holder[]): string {
-  return [...new Set(holders.map(({ component }) => component))].join(', ')
 }

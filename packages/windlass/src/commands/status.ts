@@ -1,26 +1,22 @@
-import './dashboard/serve-page.ts'
 import { mayFail } from '@windlass/errors/may-fail'
 import { systemClock } from '@windlass/facts/clock'
-import { recordFiles } from '@windlass/local/record-file'
 import type { CommandWords } from '@windlass/rollout/advice'
-import { expectedRelease, readUsableReleases } from '@windlass/rollout/history'
 import { overviewOf } from '@windlass/rollout/overview'
-import { rollbackDestination } from '@windlass/rollout/rollback-destination'
 import { openChecksIn } from '@windlass/rollout/shown-checks'
 import { type ReleaseStatusReport, statusOf } from '@windlass/rollout/status'
 import { withoutCondition } from '@windlass/target/observation'
 import { objectName } from '@windlass/target/resource-id'
-import { damagedRecordNotes, type StoredRecords, storedRecords } from '@windlass/target/stored-record'
-import type { Target } from '@windlass/target/target'
 import { replacedDataNotes } from '../backups/replaced-data-notes.ts'
 import { type CommandContext, type CommandResult, done, shownLines, usageError } from '../command.ts'
 import { type CheckoutStanding, checkoutStanding, lackingCommitText } from '../deploy/checkout-standing.ts'
 import { outdatedPodNotes } from '../deploy/outdated-pods.ts'
+import { rollbackNotes } from '../deploy/rollback-notes.ts'
 import { editsSince } from '../deploy/undeployed-edits.ts'
 import { onEveryCluster } from '../failover/every-cluster.ts'
 import { commandWords } from '../load/command-words.ts'
 import { openRunningTarget, type RunningFlags, readRunning, stackOfRunning } from '../load/running-release.ts'
 import { clustersOf, stackFileHere } from '../load/stack-file.ts'
+import { recordNotes } from '../operate/record-notes.ts'
 import { outputLines, runningOutputs } from '../operate/shown-outputs.ts'
 import { statusDetails } from '../reporters/status-details.ts'
 import { statusLines, undeployedLines } from '../reporters/status-lines.ts'
@@ -155,51 +151,4 @@ function checkoutNotes(standing: CheckoutStanding | undefined): readonly string[
       ? `${lacking} Unless you have rewritten it, merge it before you deploy.`
       : `${lacking} Before you deploy, run: git pull`,
   ]
-}
-
-/** A deploy with outputs takes several releases, and a rollback passes over all of them. */
-const searchedReleases = 4
-
-/** Says that `rollback` cannot work, because images of its target are gone for good. */
-async function rollbackNotes(target: Target, signal: AbortSignal): Promise<readonly string[]> {
-  if (target.machine === undefined) return []
-  try {
-    const history = await readUsableReleases({ records: target.records, signal, good: searchedReleases })
-    const previous = rollbackDestination(history)
-    const running = expectedRelease(history.releases)?.rendered.resources ?? []
-    const { resources, workloads } = previous.rendered
-    const lost = resources
-      .filter(({ digest }) => !running.some((one) => one.digest === digest))
-      .filter(({ id }) => workloads.some(({ resource, rolling }) => resource === id && rolling.kind !== 'once'))
-      .filter((resource) => target.machine?.missingImages(resource).some(({ pull }) => pull === undefined))
-      .map(({ component }) => component)
-    if (lost.length === 0) return []
-    return [
-      `A rollback to release ${previous.number} is not possible, because its image of ${lost.join(', ')} was deleted.`,
-    ]
-  } catch {
-    // There may be no target, and the findings report a history or an engine that cannot be read.
-    signal.throwIfAborted()
-    return []
-  }
-}
-
-/** Names the damaged records of a release. `status` starts with few modules, and loads the others only for a record that it does not know. */
-async function recordNotes(stored: StoredRecords): Promise<readonly string[]> {
-  const names = await stored.records.list({ prefix: '', signal: stored.signal })
-  if (!names.every(isDefined))
-    await Promise.all([
-      import('@windlass/cluster/confirmations'),
-      import('@windlass/rollout/release-intent'),
-      import('@windlass/rollout/release-backups'),
-      import('@windlass/rollout/roles'),
-    ])
-  return damagedRecordNotes(stored, names)
-}
-
-function isDefined(name: string): boolean {
-  return (
-    storedRecords.some((record) => record.keyOf(name) !== undefined) ||
-    recordFiles.some(({ definition }) => `records/${name}.json`.startsWith(definition.name.replace(/\*.*/, '')))
-  )
 }

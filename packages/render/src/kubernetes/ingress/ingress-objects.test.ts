@@ -2,8 +2,8 @@ import type { StackDescription } from '@windlass/stack/description'
 import type { Stack } from '@windlass/stack/stack'
 import { describe, expect, it } from 'vitest'
 import { contextOf } from '../../object/context.ts'
-import { ingressObjects } from '../render-kubernetes.ts'
 import { stackOf } from '../testing/stack-of.ts'
+import { ingressObjects } from './ingress-objects.ts'
 
 type DescribedIngress = Extract<StackDescription['components'][string], { kind: 'ingress' }>
 

@@ -1,8 +1,8 @@
 import type { IPrometheusRule } from '@kubernetes-models/prometheus-operator/monitoring.coreos.com/v1/PrometheusRule'
 import { nodeMetrics } from '@windlass/chain/schemas/node-metrics'
-import { kubeletMetrics, kubeStateMetrics, prometheusMetrics } from '@windlass/interfaces/foreign-metrics'
+import { kubeletMetrics, kubeStateMetrics } from '@windlass/interfaces/foreign-metrics'
 import { omitEmpty } from '@windlass/interfaces/omit-empty'
-import type { Component, ComponentOf } from '@windlass/stack/component'
+import type { Component } from '@windlass/stack/component'
 import { type ComponentContext, objectNameOf } from '../../object/context.ts'
 import type { Manifest } from '../../object/object.ts'
 import { validatorOf } from '../../object/with-validators.ts'
@@ -12,6 +12,8 @@ import { type Claims, claimsOf, type Pods, podsOf, podsOfStack } from '../../pro
 import { type Alert, runbookPage } from './alerts/alert.ts'
 import { chainAlerts } from './alerts/chain-alerts.ts'
 import { detectorAlerts } from './alerts/detector-alerts.ts'
+import { missingAlerts } from './alerts/missing-alerts.ts'
+import { validatorAlerts } from './alerts/validator-alerts.ts'
 import {
   autoscalerAtMaximum,
   backupAlerts,
@@ -190,63 +192,5 @@ function chainPressure(pods: Pods, peers: number): readonly Recording[] {
   return [
     { metric: recordedMetrics.peerPressure, expr: `${wanting} or ${content}` },
     { metric: recordedMetrics.syncedLag, expr: `${lag} and ${synced} == 1` },
-  ]
-}
-
-/** Without kube-state-metrics everything would seem to be missing. */
-const isExported = `on () count(${select(kubeStateMetrics.podPhase)})`
-
-/** Alerts about the workload and the CronJobs of a component. Once these are gone, no other alert has a series to fire on. */
-function missingAlerts(namespace: string, objectName: string, component: Component): readonly Alert[] {
-  const cronJobs = [
-    ...(component.kind === 'job' && component.schedule !== undefined ? [objectName] : []),
-    ...('backup' in component && component.backup !== undefined ? [`${objectName}-backup`] : []),
-  ]
-  // An operator names the workloads of its brokers itself.
-  const hasWorkload = 'replicas' in component && (component.kind !== 'broker' || component.form === 'brokers')
-  const deployment = select(kubeStateMetrics.deploymentReplicas, { namespace, deployment: objectName })
-  const statefulSet = select(kubeStateMetrics.statefulSetReplicas, { namespace, statefulset: objectName })
-  const workload: Alert = {
-    name: 'ComponentMissing',
-    expr: `absent(${deployment} > 0 or ${statefulSet} > 0) and ${isExported}`,
-    forMinutes: 10,
-    severity: 'critical',
-    summary: `${objectName} was deleted or scaled to zero`,
-    description: 'The component is completely unavailable, and nothing starts it again.',
-  }
-  return [
-    ...(hasWorkload ? [workload] : []),
-    ...cronJobs.map((cronjob) => ({
-      name: 'CronJobMissing',
-      expr: `absent(${select(kubeStateMetrics.cronJobCreated, { namespace, cronjob })}) and ${isExported}`,
-      forMinutes: 10,
-      summary: `The CronJob ${cronjob} was deleted`,
-      description: 'It no longer runs, and no other alert reports that.',
-    })),
-  ]
-}
-
-/** Each client's counter of the attestations that it has sent. */
-const attestations = {
-  lodestar: { name: 'vc_published_attestations_total', labels: {} },
-  lighthouse: { name: 'vc_signed_attestations_total', labels: { status: 'success' } },
-  prysm: { name: 'validator_successful_attestations', labels: {} },
-  teku: { name: 'validator_duties_performed_total', labels: { type: 'attestation', result: 'success' } },
-} as const
-
-function validatorAlerts(pods: Pods, client: ComponentOf<'validator'>['client']): readonly Alert[] {
-  const { name, labels } = attestations[client]
-  const sent = `sum by (namespace, pod) (increase(${select({ name }, { ...pods, ...labels })}[10m]))`
-  return [
-    {
-      name: 'ValidatorMissesAttestations',
-      // A client that never attested has no such series.
-      expr: `max by (namespace, pod) (${select(prometheusMetrics.up, pods)}) == 1 unless ${sent} > 0`,
-      // After a start it looks for a doppelganger for up to three epochs, and then waits for its slot.
-      forMinutes: 30,
-      severity: 'critical',
-      summary: 'Validator {{ $labels.pod }} sends no attestations',
-      description: 'It runs, but misses its duties: each of its active keys is fined in every epoch.',
-    },
   ]
 }

@@ -9,11 +9,10 @@ import { findPortHolder } from '@windlass/local/port-holder'
 import { writeDecision } from '@windlass/rollout/traffic-decision'
 import type { Stack } from '@windlass/stack/stack'
 import { isGoodDrill } from '@windlass/target/drill'
-import { defineRecord } from '@windlass/target/stored-record'
-import { z } from 'zod'
 import { drillText, readDrills } from '../../backups/drills.ts'
 import type { CommandContext } from '../../command.ts'
 import { commandWords } from '../../load/command-words.ts'
+import { pageRecord } from '../../load/page-record.ts'
 import { stackFileHere } from '../../load/stack-file.ts'
 import { runningStack } from '../../load/wanted-stack.ts'
 import { callDetector } from '../../operate/call-detector.ts'
@@ -119,10 +118,3 @@ export async function servePage(options: {
     },
   }
 }
-
-const pageRecord = defineRecord({
-  name: 'page',
-  schema: z.string(),
-  onDamage: 'ignore',
-  loss: 'The web page gets a new address.',
-})

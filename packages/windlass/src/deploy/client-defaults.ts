@@ -1,0 +1,38 @@
+import { latestRelease, readUsableReleases } from '@windlass/rollout/history'
+import { imageTooOldFor } from '@windlass/stack/client-versions'
+import { withRunningDefaults } from '@windlass/stack/running-defaults'
+import { parseStack, type Stack } from '@windlass/stack/stack'
+import type { Target } from '@windlass/target/target'
+import type { CommandContext } from '../command.ts'
+import { withSlashingHistories } from '../operate/slashing-histories.ts'
+import { sayWarningLines } from '../reporters/warning-lines.ts'
+
+/**
+ * The stack with the defaults that its clients of Ethereum run with. Adds the slashing histories of arriving keys,
+ * and warns of a kept image that has become too old.
+ */
+export async function keepClientDefaults(
+  stack: Stack,
+  target: Pick<Target, 'records' | 'observe'>,
+  { interruption, terminal, format }: CommandContext,
+): Promise<Stack> {
+  if (stack.unwritten === undefined) return stack
+  const { releases } = await readUsableReleases({ records: target.records, signal: interruption.drain })
+  const description = latestRelease(releases)?.description
+  const deployed = description ? parseStack(description) : undefined
+  const kept = withRunningDefaults(stack, deployed, Date.now())
+  const warn = (message: string) => sayWarningLines([message], context)
+  for (const [name, chain] of Object.entries(stack.target === 'local' ? {} : kept.components)) {
+    if (chain.kind !== 'chain') continue
+    for (const { client, image } of chain.beacon ? [chain, chain.beacon] : []) {
+      const old = imageTooOldFor(chain.network, client, image)
+      if (old) warn(`${name} runs ${image} until its file names another image: ${old}.`)
+    }
+  }
+  if (!Object.values(kept.components).some(({ kind }) => kind === 'validator')) return kept
+  const { resources } = await target.observe({ isQuick: true, signal: interruption.drain })
+  const running = Object.entries(deployed?.components ?? {}).filter(([name]) =>
+    resources.some(({ component, replicas }) => component === name && replicas.length > 0),
+  )
+  return withSlashingHistories(kept, Object.fromEntries(running), warn)
+}
