@@ -14,10 +14,10 @@ import { sayWarningLines } from '../reporters/warning-lines.ts'
 export async function keepClientDefaults(
   stack: Stack,
   target: Pick<Target, 'records' | 'observe'>,
-  { interruption, terminal, format }: CommandContext,
+  context: CommandContext,
 ): Promise<Stack> {
   if (stack.unwritten === undefined) return stack
-  const { releases } = await readUsableReleases({ records: target.records, signal: interruption.drain })
+  const { releases } = await readUsableReleases({ records: target.records, signal: context.interruption.drain })
   const description = latestRelease(releases)?.description
   const deployed = description ? parseStack(description) : undefined
   const kept = withRunningDefaults(stack, deployed, Date.now())
@@ -30,7 +30,7 @@ export async function keepClientDefaults(
     }
   }
   if (!Object.values(kept.components).some(({ kind }) => kind === 'validator')) return kept
-  const { resources } = await target.observe({ isQuick: true, signal: interruption.drain })
+  const { resources } = await target.observe({ isQuick: true, signal: context.interruption.drain })
   const running = Object.entries(deployed?.components ?? {}).filter(([name]) =>
     resources.some(({ component, replicas }) => component === name && replicas.length > 0),
   )
