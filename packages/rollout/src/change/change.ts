@@ -31,7 +31,8 @@ export type Changed<Plan, Result, IsDryRun extends boolean = boolean> =
   | (Result & { readonly plan: Plan; readonly verdict: Verdict })
 
 /**
- * Takes a change that is never rolled back, such as a restart, through its stages. `runRelease` takes a release through the same ones.
+ * Takes a change that is never rolled back, such as a restart or an automatic rollback, through its stages.
+ * `runRelease` takes a release through the same ones.
  *
  * Throws before changing anything if the stack is locked (`ROLLOUT_LOCKED`), or if the planner or a safety rule refuses
  * the change. If the lock is lost later, stops immediately and throws the reason.

@@ -30,7 +30,7 @@ import { recordRelease, sameRelease, settingsOf } from './start-run.ts'
 import { unchangedRelease } from './unchanged-release.ts'
 
 /**
- * Deploys a release, or rolls back to one, under the lock of the stack. A dry run only plans and checks it.
+ * Deploys a release, or the earlier one that `windlass rollback` names, under the lock of the stack. A dry run only plans and checks it.
  *
  * Throws before changing anything if the stack is locked (`ROLLOUT_LOCKED`), or if the planner or a safety rule refuses
  * the release. If the lock is lost later, stops immediately and throws the reason.

@@ -113,6 +113,7 @@ export function settingsOf(run: ReleaseRun): RunSettings {
     numbers: { next: release.number, old: fallback?.release.number ?? release.number - 1 },
     postponed: removals,
     confirms: isConfirmed ? { ...plan, left: new Set(removals.map(({ resource }) => resource)) } : undefined,
+    // A failure is rolled back only once its evidence is collected.
     evidence: { name: recordName('evidence', release.number), file: run.file },
   }
 }
