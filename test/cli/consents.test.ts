@@ -15,7 +15,7 @@ const rules = globSync('{rollout,windlass}/src/**/*.ts', { cwd: packages })
   })
 
 /** The rules in these files judge every plan. All others count for releases, unless they belong to `start`. */
-const ofEveryPlan = /^rollout\/src\/(check\/(?!release\/)|change\/change\.ts)/
+const ofEveryPlan = /^rollout\/src\/(safety\/(?!release\/)|change\/(change|signer-precautions)\.ts)/
 /** The rules that are written in these files judge only the start of a stopped replica. */
 const ofStart = /\/(change-rules|key-in-use)\.ts$/
 

@@ -267,7 +267,7 @@ test('a service without a route that answers 500 behind a green probe is rolled 
   const cause = { component: 'web', what: expect.stringContaining('/ of web answers 500 instead of 200') }
   expect((await json('deploy')).verdict).toMatchObject({ left: 'rolled-back', cause })
   write({ env: { STATUS: '404' } })
-  expect((await place.done(['deploy', '--strict'])).stdout).toContain('no request has tested web')
+  expect((await place.done(['deploy', '--strict'])).stdout).toContain('no test request has passed for web')
 })
 
 test('a start is not verified while the proxy that has the check is dead, unless that was stopped on purpose', async () => {

@@ -340,9 +340,9 @@ export const checkScenarios: Partial<Record<UnverifiedKind, CheckScenario>> = {
       return () => stack.edit('sim/app')
     },
   },
-  'untested-worker': {
+  'untested-version': {
     async open(stack) {
-      await reportCheck(stack, checkOf('untested-worker', { subject: 'app', command: 'windlass deploy' }))
+      await reportCheck(stack, checkOf('untested-version', { subject: 'app', command: 'windlass deploy' }))
       return () => stack.edit('sim/app')
     },
   },

@@ -123,7 +123,7 @@ export const unverifiedKinds = [
   'unread-signers',
   'unread-stack',
   'unserved',
-  'untested-worker',
+  'untested-version',
   'unused-change',
   'upgrade-program',
 ] as const

@@ -97,7 +97,7 @@ describe('a failed migration', () => {
     shop.file = { version: 2, broken: 'migrate' }
     expect(await shop.type(deploy)).toMatchObject({
       left: 'rolled-back',
-      unverified: [{ what: expect.stringContaining('api has a problem') }, { kind: 'untested-worker' }],
+      unverified: [{ what: expect.stringContaining('api has a problem') }, { kind: 'untested-version' }],
       next: [{ task: expect.stringContaining('windlass start orders') }],
     })
   })

@@ -1,9 +1,4 @@
-import { describeDispute } from '@windlass/facts/disputes'
-import type { Observation } from '@windlass/target/observation'
-import { observeChains } from '../findings/observe-chains.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
-import { chainGateOf } from '../plan/chain-gate.ts'
-import { strategyOf } from '../plan/plan-strategy.ts'
 import { latestRelease } from '../records/history.ts'
 import { failed, type Verdict } from '../records/verdict-schema.ts'
 import { type Consents, noConsents } from '../store/consent.ts'
@@ -11,6 +6,7 @@ import { readStoredChecks } from '../verdict/open-checks/stored-checks.ts'
 import { checksOfChange } from './change-checks.ts'
 import { type ChangeContext, cancellable, type HeldChangeContext, holding } from './change-context.ts'
 import { conclude, type OpenChange, type RanChange } from './conclude.ts'
+import { excusedDisputes } from './excused-disputes.ts'
 import { type ChangeHeading, holdLocks } from './hold-locks.ts'
 import type { Intent, IntentDraft, Proposal } from './intent.ts'
 import { planAndCheck } from './plan-and-check.ts'
@@ -106,29 +102,4 @@ export async function runAndVerify(opened: OpenChange, settings: RunSettings): P
   }
   await records?.passedChecks(trace)
   return { ...running, trace }
-}
-
-/**
- * Returns the ids of the workloads whose gates must not blame a dispute on the plan that is about to run.
- *
- * In a dispute, a node and its reference have different blocks at one height, and nothing shows which is right. A gate
- * normally concludes that the change has forked the node. It excuses the dispute, which leaves it undecided, if the chain
- * already had one before, if the user has accepted the mismatch, or if the plan is a rollback.
- */
-async function excusedDisputes(
-  { target, clock, signal }: ChangeContext,
-  plan: RunnablePlan,
-  { before, consents }: { readonly before: Observation; readonly consents: Consents },
-): Promise<Set<string>> {
-  const gatedIds = new Set(plan.operations.filter(({ kind }) => kind === 'gate').map(({ resource }) => resource))
-  const excusesAll = consents.has('reference-mismatch') || !strategyOf(plan.intent).trustsRunningVersion
-  // These ids include workloads that are not chains. That has no effect, because only a chain's gate looks up its id.
-  if (excusesAll) return gatedIds
-
-  const chainsWithReference = plan.rendered.workloads.filter(
-    (workload) => gatedIds.has(workload.resource) && chainGateOf(workload)?.reference,
-  )
-  const rendered = { ...plan.rendered, workloads: chainsWithReference }
-  const chains = await observeChains({ target, clock, signal, rendered, observation: before })
-  return new Set(chains.filter(({ facts }) => describeDispute(facts)).map(({ resource }) => resource))
 }

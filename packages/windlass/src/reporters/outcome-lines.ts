@@ -16,7 +16,7 @@ export function successLines(
   if (outcome === 'failed') return [`${subject} has failed, and stays in effect (${roughDurationText(tookMs)}).`]
   const remarks = new Set(unverified.flatMap((one) => harmlessRemark(one) ?? []))
   const state = successInWords(unverified)
-  const untested = untestedServices ? `, but no request has tested ${untestedServices.join(', ')}` : ''
+  const untested = untestedServices ? `; no test request has passed for ${untestedServices.join(', ')}` : ''
   return [
     ...remarks,
     `${subject} ${state} (${roughDurationText(tookMs)})${untested}. ${addresses.join('; ')}`.trimEnd(),

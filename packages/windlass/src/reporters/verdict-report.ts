@@ -26,7 +26,7 @@ export function withVerdictShown(
     details: [...(result.details ?? []), ...verdictLines({ ...verified, unverified: harmless }, windlass)],
     lines: [
       ...result.lines,
-      ...(!statesOutcome && untestedServices ? [`no request has tested ${untestedServices.join(', ')}`] : []),
+      ...(!statesOutcome && untestedServices ? [`no test request has passed for ${untestedServices.join(', ')}`] : []),
       ...measurementLines(verdict.testRequests),
       ...(outcome === 'failed' ? [] : untestedLines(verdict.testRequests)),
       ...verdictLines({ ...verdict, unverified: shown, next: [] }, windlass),

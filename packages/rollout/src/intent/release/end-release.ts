@@ -23,7 +23,7 @@ import { backupsOfMigrations, effectsOfLaterReleases } from './data/lasting-effe
 import { finishRelease } from './record-release.ts'
 import type { ReleaseEnd, ReleaseRun } from './release-context.ts'
 import { settleHolds } from './settle-holds.ts'
-import { untestedWorkers } from './untested-workers.ts'
+import { untestedVersions } from './untested-versions.ts'
 
 /** Records the end of a release that no failure has stopped. */
 export async function endRelease(run: ReleaseRun, { ran, ...seen }: Trace): Promise<Ending<ReleaseEnd>> {
@@ -81,7 +81,10 @@ async function completed(
     result: { state: status, release: entry, remarks, decided },
     entry,
     stays: ofRollback ?? (hasFailed ? await backupsOfMigrations(run) : []),
-    unverified: [...unverifiedAmong(later), ...untestedWorkers(run.release, run.current, ofRollback ?? [])],
+    unverified: [
+      ...unverifiedAmong(later),
+      ...untestedVersions(run.release, run.current, { stays: ofRollback ?? [], isAutomatic: false }),
+    ],
     rechecked: { results: [...results, ...later], decided, testRequests: checks?.measurement() },
     left: hasFailed ? leftForWorkflows(run) : undefined,
   }

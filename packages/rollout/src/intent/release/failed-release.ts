@@ -15,7 +15,7 @@ import type { ReleaseEnd, ReleaseRun } from './release-context.ts'
 import type { FailedRun, FailureEnd } from './roll-back.ts'
 import { jobsToRerun } from './rollback-jobs.ts'
 import { settleHolds } from './settle-holds.ts'
-import { untestedWorkers } from './untested-workers.ts'
+import { untestedVersions } from './untested-versions.ts'
 
 const leftBy: Readonly<Record<Aftermath['kind'], Verdict['left']>> = {
   'nothing-changed': 'unchanged',
@@ -76,7 +76,10 @@ export async function recordFailure(run: FailedRelease, end: FailureEnd): Promis
   const aftermath = { ...end.aftermath, keepsData: stays.length > 0 }
   const unverified =
     aftermath.kind === 'rolled-back'
-      ? [...(aftermath.unverified ?? []), ...untestedWorkers(run.fallback?.release, release, stays)]
+      ? [
+          ...(aftermath.unverified ?? []),
+          ...untestedVersions(run.fallback?.release, release, { stays, isAutomatic: true }),
+        ]
       : []
   const summary = failureParagraph({
     release: release.number,

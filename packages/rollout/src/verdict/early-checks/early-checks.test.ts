@@ -266,7 +266,7 @@ test.each([
 )
 
 test.each([
-  [2, [expect.objectContaining({ kind: 'untested-worker', subject: 'worker' })]],
+  [2, [expect.objectContaining({ kind: 'untested-version', subject: 'worker' })]],
   [1, []],
 ])(
   'a rollback names the workers that nothing has tested on the data of a changed migration (schema %i)',
@@ -276,6 +276,14 @@ test.each([
     expect(result).toMatchObject({ state: 'rolled-back', verdict: { unverified } })
   },
 )
+
+test('an automatic rollback across a migration also names a service without a check', async () => {
+  const settings = { checks: [] }
+  const { deploy } = await checkedApi(() => 200, { version: 1, schema: 1, worker: 'good', settings })
+  const unverified = expect.arrayContaining([expect.objectContaining({ kind: 'untested-version', subject: 'api' })])
+  const result = await deploy({ version: 2, schema: 2, worker: 'crash', settings })
+  expect(result).toMatchObject({ state: 'rolled-back', verdict: { unverified } })
+})
 
 test('a migration is not blamed for an old version that failed before it', async () => {
   let brokenVersion = 0

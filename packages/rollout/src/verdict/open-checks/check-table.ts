@@ -353,10 +353,10 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
     isSettled: isServedAgain,
     command: diagnoseUntilReady,
   },
-  'untested-worker': {
+  'untested-version': {
     lifetime: 'event',
     subject: 'component',
-    meaning: 'A rollback has returned a worker to migrated data, on which nothing has tested it',
+    meaning: 'A rollback has returned a service to migrated data, on which no check has tested it',
     next: 'check that it does its work, or deploy a correction',
     isSettled: hasOtherProgramOrData,
     isCheckableByHand: true,
