@@ -25,7 +25,10 @@ export function untestedVersions(
     if (job === undefined || kind !== 'service') return []
     const isWorker = Object.keys(ports).length === 0
     if (!isWorker && (!isAutomatic || (Array.isArray(checks) && checks.length > 0))) return []
-    const what = `${isWorker ? 'nothing' : 'no check'} has tested the old version of ${name} on the data that ${job.component} has migrated`
-    return { what, command: `windlass logs ${name}`, kind: 'untested-version', subject: name }
+    const subject = `the old version of ${name} on the data that ${job.component} has migrated`
+    const untested = isWorker
+      ? { what: `nothing has tested ${subject}`, command: `windlass logs ${name}` }
+      : { what: `no check has tested ${subject}, so add one that reads the data`, command: 'windlass deploy' }
+    return { ...untested, kind: 'untested-version', subject: name }
   })
 }

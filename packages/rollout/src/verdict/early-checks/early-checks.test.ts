@@ -283,6 +283,8 @@ test('an automatic rollback across a migration also names a service without a ch
   const unverified = expect.arrayContaining([expect.objectContaining({ kind: 'untested-version', subject: 'api' })])
   const result = await deploy({ version: 2, schema: 2, worker: 'crash', settings })
   expect(result).toMatchObject({ state: 'rolled-back', verdict: { unverified } })
+  const withCheck = await deploy({ version: 1, schema: 1, worker: 'good' })
+  expect(withCheck).toMatchObject({ state: 'deployed', verdict: { unverified: [{ subject: 'worker' }] } })
 })
 
 test('a migration is not blamed for an old version that failed before it', async () => {

@@ -167,8 +167,10 @@ export function isDeployedAgain({ subject }: Unverified, { run }: CheckContext):
   )
 }
 
-/** Whether a component has been deployed again, or a store that it needs has just got the data of a backup. */
-export function hasOtherProgramOrData(check: Unverified, now: CheckContext): boolean {
+/** Whether a component has got a check or been deployed again, or a store that it needs has just got the data of a backup. */
+export function endsDoubtAboutData(check: Unverified, now: CheckContext): boolean {
   const needs = now.release.rendered.resources.flatMap((one) => (one.component === check.subject ? one.needs : []))
-  return isDeployedAgain(check, now) || needs.some((resource) => isRestored({ ...check, resource }, now))
+  const { checks } = storedStack(now.release.description).components[check.subject ?? ''] ?? {}
+  const hasChecks = Array.isArray(checks) && checks.length > 0
+  return hasChecks || isDeployedAgain(check, now) || needs.some((resource) => isRestored({ ...check, resource }, now))
 }
