@@ -20,9 +20,10 @@ test.skipIf(lodestarHome === '')(
     const port = (offset: number) => place.ports.p2p + offset
     const [api, at] = [`http://127.0.0.1:${port(5)}`, (name: string) => join(place.directory, name)]
     for (const folder of ['network', 'validator_keys']) mkdirSync(at(folder))
-    const network = printNetwork(60, networkConfig(slotSeconds), at('network/config.yaml'))
+    const network = printNetwork(60, networkConfig(slotSeconds), at('network/config.yaml'), 19)
     const { keys, state } = JSON.parse(await printed(network))
-    for (const index of [13, 14, 15])
+    // Windlass refuses a key that another stack on the machine has, and other tests use the first 16.
+    for (const index of [16, 17, 18])
       place.write(`validator_keys/keystore-m_12381_3600_${index}_0_0-1700000000.json`, JSON.stringify(keys[index]))
     place.write('password', 'password')
     place.write('preload.cjs', bearEmptySlots)
@@ -65,7 +66,7 @@ test.skipIf(lodestarHome === '')(
     const describe = (components: object) =>
       place.write('windlass.yaml', JSON.stringify({ name: 'staker', components, environments }))
     const ofNetwork = ['--network=dev', `--paramsFile=${at('network/config.yaml')}`, `--beaconNodes=${api}`]
-    const ofOthers = [...ofNetwork, `--dataDir=${at('others')}`, '--interopIndexes=0..12']
+    const ofOthers = [...ofNetwork, `--dataDir=${at('others')}`, '--interopIndexes=0..15']
     using _others = spawn(node, [lodestar, 'validator', ...ofOthers], { env, stdio: 'ignore' })
 
     describe({ node: chain })

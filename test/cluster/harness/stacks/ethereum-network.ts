@@ -35,13 +35,18 @@ export const writeStandInState = `${imports}
 const { config } = getBeaconConfigFromArgs({ network: 'mainnet' })
 writeFileSync('/tmp/genesis.ssz', initDevState(config, 64, { genesisTime: Math.floor(Date.now() / 1000) - 3600 }).state.serialize())`
 
-export const printNetwork = (aheadSeconds: number, config = networkConfig(), file = '/tmp/config.yaml') => `${imports}
+export const printNetwork = (
+  aheadSeconds: number,
+  config = networkConfig(),
+  file = '/tmp/config.yaml',
+  keyCount = 16,
+) => `${imports}
 import keystores from '@chainsafe/bls-keystore'
 import { interopSecretKey } from '@lodestar/state-transition'
 writeFileSync('${file}', ${JSON.stringify(config)})
 const { config } = getBeaconConfigFromArgs({ network: 'dev', paramsFile: '${file}' })
 const quick = { function: 'pbkdf2', params: { dklen: 32, c: 2, prf: 'hmac-sha256', salt: '00'.repeat(32) } }
-const keys = await Promise.all(Array.from({ length: 16 }, async (_, index) => {
+const keys = await Promise.all(Array.from({ length: ${keyCount} }, async (_, index) => {
   const key = interopSecretKey(index)
   return (await keystores.Keystore.create('password', key.toBytes(), key.toPublicKey().toBytes(), '', null, quick)).toObject()
 }))
