@@ -7,13 +7,15 @@ import { temporaryDirectory } from '../../testing/temporary-directory.ts'
 import { trainedModel } from '../../testing/trained-model.ts'
 import type { ModelRegistry } from './model-registry.ts'
 
+const death = new Error('the process is dead')
+
 /** Simulates a process that dies during a step: a file being written is cut in half, and later steps fail. */
 function dyingFiles(survivedSteps: number): DurableFiles & { readonly isDead: boolean } {
   let steps = 0
   const step = async (whole: () => Promise<void>, half: () => Promise<void>) => {
     if (steps++ < survivedSteps) return whole()
     if (steps === survivedSteps + 1) await half()
-    throw new TypeError('the process is dead')
+    throw death
   }
   return {
     get isDead() {
@@ -69,7 +71,7 @@ test('if a process dies in any step, either the old or the new model is active a
     await trainAndActivate(await registryIn({ directory: directory.path }), 1)
     const files = dyingFiles(survivedSteps)
     const dying = await registryIn({ directory: directory.path, files })
-    await trainAndActivate(dying, 2).catch((error: unknown) => expect(error).toBeInstanceOf(TypeError))
+    await trainAndActivate(dying, 2).catch((error: unknown) => expect(error).toBe(death))
     const after = await registryIn({ directory: directory.path })
     const active = await loadActive(after)
     expect([trainedModel(1), trainedModel(2)]).toContainEqual({ ...active, id: undefined })
