@@ -70,7 +70,9 @@ async function undoneRelease(
   planned: () => Promise<Rendered>,
 ): Promise<Release | undefined> {
   const { releases } = await readHistory({ records: target.records, signal: context.interruption.drain })
-  const undone = releases.filter((one) => one.number > (intent.kind === 'rollback' ? intent.to : number))
+  const since = intent.kind === 'rollback' ? intent.to : number
+  // An error of the target, such as a failed backup, says nothing against the files.
+  const undone = releases.filter((one) => one.number > since && one.failure?.cause !== 'target-error')
   if (undone.length === 0) return undefined
   // A plan that fails says nothing about the files. The deploy reports its error, while the last release serves.
   const wanted = await planned().then(versionsOf, mayFail())
