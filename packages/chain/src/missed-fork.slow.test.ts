@@ -1,11 +1,13 @@
 import { mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { rewindConsentFile } from '@windlass/interfaces/rewind-consent'
+import { createLogger } from '@windlass/service/logger'
 import { expect, onTestFinished, test } from 'vitest'
 import { blockBy, cliqueGenesis, cliqueSigners } from '../testing/clique-chain.ts'
 import { startTestNode, temporaryDirectory } from '../testing/start-test-node.ts'
 import { rewindChain } from './node/data-directory.ts'
 import { openNodeLedger } from './node/node-ledger.ts'
+import { openRemovedData } from './node/removed-data.ts'
 
 const signers = cliqueSigners(1)
 const timestampSeconds = 1_700_000_000
@@ -108,6 +110,26 @@ test('a longer chain that the node takes back does not count as that of its peer
     expect((await member.status()).details?.removals).toMatchObject([{ lostFrom: 4, to: 4, returnedTo: 5 }])
     expect(await removedData()).toHaveLength(1)
   }
+})
+
+test('a start that is interrupted while it takes a chain back does not make that chain count as that of the peers', async () => {
+  const { dataDir, fill, start, consentTo, removedData } = await consortium()
+  await consentTo(withFork)
+  await fill('member', withFork, 4n)
+  await consentTo(withoutFork)
+  {
+    await using ledger = await openNodeLedger({ dataDir, genesis: withoutFork, clock: Date.now })
+    const interruption = new AbortController()
+    ledger.onHead(() => interruption.abort(new Error('killed')))
+    const logger = createLogger({ name: 'test', level: 'error' })
+    const options = { dataDir, ledger, logger, clock: Date.now, genesisText: async () => undefined }
+    await expect(openRemovedData({ ...options, signal: interruption.signal })).rejects.toThrow('killed')
+    expect(ledger.head.header.number).toBe(4n)
+  }
+  await using member = await start('member', withoutFork)
+  expect((await member.status()).details?.removals).toMatchObject([{ lostFrom: 4, to: 4, returnedTo: 5 }])
+  expect(await removedData()).toHaveLength(1)
+  expect(await readdir(dataDir)).not.toContain('rewound-to')
 })
 
 test.each([

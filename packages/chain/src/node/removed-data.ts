@@ -52,9 +52,7 @@ export type RemovedData = Awaited<ReturnType<typeof openRemovedData>>
  */
 export async function openRemovedData(options: RemovedDataOptions) {
   const { ledger, logger, clock } = options
-  const rewoundTo = ledger.head.header.number
-  const found = await copiesAfterTakingBack(options)
-  const copies = await Promise.all(found.map((copy) => withReturn(copy, rewoundTo, ledger.head.header.number)))
+  const copies = await copiesWithReturns(options)
   const kept = new Set(copies)
   const ledgers = copies.filter(({ hash }) => hash !== undefined)
   const awaited = await openAwaitedHead(options, ledgers)
@@ -103,16 +101,42 @@ export async function openRemovedData(options: RemovedDataOptions) {
 /** This file keeps `returnedTo` for later starts. */
 const returnPathOf = ({ path }: Pick<Copy, 'path'>) => `${path}.returned-to`
 
+/** While a node takes blocks back, this file has the height before them, for the next start if this one is interrupted. */
+const rewoundToFile = 'rewound-to'
+
+/** Takes blocks back, and returns the copies that stay, each with the height up to which that has filled its place. */
+async function copiesWithReturns(options: RemovedDataOptions): Promise<readonly Copy[]> {
+  const { dataDir, ledger } = options
+  const path = join(dataDir, rewoundToFile)
+  const names = await readdir(dataDir)
+  const head = ledger.head.header.number
+  const recorded = await readHeight(path)
+  const rewoundTo = bigIntMin(head, recorded ?? head)
+  if (rewoundTo !== recorded && names.some((name) => chainFileName.test(name))) await writeHeight(path, rewoundTo)
+  const found = await copiesAfterTakingBack(names, options)
+  const copies = await Promise.all(found.map((copy) => withReturn(copy, rewoundTo, ledger.head.header.number)))
+  deleteOwn(path)
+  return copies
+}
+
 /** Records the return to a former chain if this start has raised the head into a chain file, and otherwise reads that record. */
 async function withReturn(copy: Copy, rewoundTo: bigint, head: bigint): Promise<Copy> {
   if (copy.hash !== undefined) return copy
   if (rewoundTo < copy.from && copy.from <= head) {
-    // A full disk must not keep the node from starting.
-    await writeFile(returnPathOf(copy), String(head), { flush: true }).catch(mayFail())
+    await writeHeight(returnPathOf(copy), head)
     return { ...copy, returnedTo: head }
   }
-  const text = await readFile(returnPathOf(copy), 'utf8').catch(mayFail({ fallback: '' }))
-  return { ...copy, returnedTo: /^\d+$/.test(text) ? BigInt(text) : undefined }
+  return { ...copy, returnedTo: await readHeight(returnPathOf(copy)) }
+}
+
+/** Writes a height to a file if it can: a full disk must not keep the node from starting. */
+async function writeHeight(path: string, height: bigint): Promise<void> {
+  await writeFile(path, String(height), { flush: true }).catch(mayFail())
+}
+
+async function readHeight(path: string): Promise<bigint | undefined> {
+  const text = await readFile(path, 'utf8').catch(mayFail({ fallback: '' }))
+  return /^\d+$/.test(text) ? BigInt(text) : undefined
 }
 
 function deleteCopy(copy: Pick<Copy, 'path'>): void {
@@ -153,9 +177,9 @@ function predates(timestampSeconds: bigint, { removedAtMs }: Copy): boolean {
 }
 
 /** Lists the copies in the data directory, the oldest of each kind first, without the chain files that fit the rules again. */
-async function copiesAfterTakingBack(options: RemovedDataOptions): Promise<readonly Copy[]> {
+async function copiesAfterTakingBack(names: readonly string[], options: RemovedDataOptions): Promise<readonly Copy[]> {
   const copies: Copy[] = []
-  for (const name of (await readdir(options.dataDir)).toSorted()) {
+  for (const name of names.toSorted()) {
     const { time, height } = (chainFileName.exec(name) ?? ledgerName.exec(name))?.groups ?? {}
     if (time === undefined) continue
     const copy = { path: join(options.dataDir, name), removedAtMs: Number.parseInt(time, 36), from: 1n }
