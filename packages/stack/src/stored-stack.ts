@@ -28,6 +28,11 @@ export function storedStack(description: unknown): StoredStack {
   return view
 }
 
+/** Whether the user has given a service at least one check. */
+export function hasChecks(component: StoredComponent | undefined): boolean {
+  return Array.isArray(component?.checks) && component.checks.length > 0
+}
+
 /** Returns the components without defaults, for code that compares or rewrites what is stored. */
 export function componentsAsStored(description: unknown): Readonly<Record<string, Partial<StoredComponent>>> {
   return (description as Partial<StoredStack> | null | undefined)?.components ?? {}

@@ -243,7 +243,7 @@ function placeOf(
   return { chainId, chain: chainId === undefined ? undefined : chainText(chainId), link }
 }
 
-/** Corrects an alert that takes an address for new, once a node has told how many transactions that address had sent. */
+/** Corrects an alert that takes an address for new, once a node has reported how many transactions that address had sent. */
 export function withSentCount<Result extends Outcome>(outcome: Result, sent: number | undefined): Result {
   const { alert, assumedNew } = outcome
   if (alert === undefined || assumedNew === undefined || sent === undefined) return outcome

@@ -55,17 +55,17 @@ export class Acknowledgements {
     look: Pick<IncidentLook, 'atMs' | 'troubles'>,
   ): readonly IncidentChange[] {
     const state = this.#state
-    const told = changes.flatMap((change) => this.#sift(change, look.atMs) ?? [])
+    const due = changes.flatMap((change) => this.#sift(change, look.atMs) ?? [])
     for (const { id, untilMs, isUntold } of state.acknowledged.filter((one) => one.untilMs <= look.atMs)) {
       const incident = state.incidents.open.find((one) => one.id === id)
       const troubles = look.troubles.filter(({ key }) => incident?.members.some((member) => member.key === key))
       if (incident && troubles.length > 0) {
         incident.repeatedAtMs = look.atMs
-        told.push({ type: isUntold ? 'problem' : 'lasts', incident, troubles })
+        due.push({ type: isUntold ? 'problem' : 'lasts', incident, troubles })
         this.#end(id)
       } else if (!incident && look.atMs - untilMs > repeatMs) this.#end(id)
     }
-    return told
+    return due
   }
 
   #sift(change: IncidentChange, nowMs: number): IncidentChange | undefined {

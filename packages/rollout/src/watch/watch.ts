@@ -176,10 +176,10 @@ export class Watch {
       everyMs: this.everyMs,
       newId: () => this.#newId(),
     })
-    const told = this.#acknowledgements.unacknowledged(changes, { atMs, troubles })
-    const held = changes.filter((change) => !told.some(({ incident }) => incident === change.incident))
+    const due = this.#acknowledgements.unacknowledged(changes, { atMs, troubles })
+    const held = changes.filter((change) => !due.some(({ incident }) => incident === change.incident))
     for (const change of held) this.record(messageOf(change, snapshot))
-    for (const change of told) this.announce(messageOf(change, snapshot))
+    for (const change of due) this.announce(messageOf(change, snapshot))
   }
 
   /** Records newly finished actions, such as restarts and restores. `actions` must be sorted oldest first. */

@@ -74,10 +74,10 @@ function releaseData(result: DeployResult): object {
   if (result.state === 'planned') return {}
   const { number, status, intent, runbook, evidence, failure, createdAtMs, finishedAtMs } = result.release
   const { remarks, verdict } = result
-  const told = remarks?.length
+  const summary = remarks?.length
     ? [...remarks, ...verdict.stays.map(({ what }) => what)].join('\n')
     : result.release.paragraph
-  const paragraph = withUnverified(told, verdict.unverified)
+  const paragraph = withUnverified(summary, verdict.unverified)
   return { release: { number, status, intent, paragraph, runbook, evidence, failure, createdAtMs, finishedAtMs } }
 }
 

@@ -61,10 +61,10 @@ export function withOutcome(shown: CommandResult, result: ActionResult): Command
   if (result.state !== 'failed' && result.state !== 'done') return shown
   const { number, what, failure, createdAtMs, finishedAtMs = createdAtMs } = result.action
   if (result.state === 'done') {
-    const told = successLines(`\`${what}\``, shown.verdict ?? result.verdict, { tookMs: finishedAtMs - createdAtMs })
+    const success = successLines(`\`${what}\``, shown.verdict ?? result.verdict, { tookMs: finishedAtMs - createdAtMs })
     return {
       ...shown,
-      lines: [...told, ...shown.lines.slice(1)],
+      lines: [...success, ...shown.lines.slice(1)],
       details: shown.lines.slice(0, 1),
       statesOutcome: true,
     }

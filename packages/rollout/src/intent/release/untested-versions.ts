@@ -1,5 +1,5 @@
 import type { Unverified } from '@windlass/facts/gate-state'
-import { storedStack } from '@windlass/stack/stored-stack'
+import { hasChecks, storedStack } from '@windlass/stack/stored-stack'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import { changedMigrators } from '../../plan/data/may-migrate.ts'
 import { isRepeatedMigration } from '../../plan/data/repeated-migration.ts'
@@ -20,11 +20,11 @@ export function untestedVersions(
     .filter(({ kind, resource }) => kind === 'job' && !isRepeatedMigration(resource, restored?.rendered))
     .map(({ resource }) => resource)
     .filter(({ component }) => stays.some((one) => one.kind === 'migration' && one.component === component))
-  return Object.entries(components).flatMap(([name, { kind, ports = {}, needs = [], checks }]) => {
+  return Object.entries(components).flatMap(([name, { kind, ports = {}, needs = [] }]) => {
     const job = jobs.find(({ component }) => components[component]?.before?.includes(name) || needs.includes(component))
     if (job === undefined || kind !== 'service') return []
     const isWorker = Object.keys(ports).length === 0
-    if (!isWorker && (!isAutomatic || (Array.isArray(checks) && checks.length > 0))) return []
+    if (!isWorker && (!isAutomatic || hasChecks(components[name]))) return []
     const subject = `the old version of ${name} on the data that ${job.component} has migrated`
     const untested = isWorker
       ? { what: `nothing has tested ${subject}`, command: `windlass logs ${name}` }

@@ -1,7 +1,7 @@
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { GateSpec } from '@windlass/interfaces/gate-spec'
 import { valueAt } from '@windlass/stack/path'
-import { storedStack } from '@windlass/stack/stored-stack'
+import { hasChecks, storedStack } from '@windlass/stack/stored-stack'
 import type { ObservedResource } from '@windlass/target/observation'
 import { isAllStopped } from '../../plan/replica-state.ts'
 import { isResolvedByRestart } from '../../plan/unverified.ts'
@@ -170,7 +170,10 @@ export function isDeployedAgain({ subject }: Unverified, { run }: CheckContext):
 /** Whether a component has got a check or been deployed again, or a store that it needs has just got the data of a backup. */
 export function endsDoubtAboutData(check: Unverified, now: CheckContext): boolean {
   const needs = now.release.rendered.resources.flatMap((one) => (one.component === check.subject ? one.needs : []))
-  const { checks } = storedStack(now.release.description).components[check.subject ?? ''] ?? {}
-  const hasChecks = Array.isArray(checks) && checks.length > 0
-  return hasChecks || isDeployedAgain(check, now) || needs.some((resource) => isRestored({ ...check, resource }, now))
+  const component = storedStack(now.release.description).components[check.subject ?? '']
+  return (
+    hasChecks(component) ||
+    isDeployedAgain(check, now) ||
+    needs.some((resource) => isRestored({ ...check, resource }, now))
+  )
 }
