@@ -150,8 +150,9 @@ class SharedInformer implements Disposable {
     if (this.#stop.signal.aborted) return
     this.#onEnd()
     this.#stop.abort()
+    const reason = error ?? this.#stop.signal.reason
     this.#change.promise.catch(mayFail())
-    this.#listed.reject(error)
-    this.#change.reject(error)
+    this.#listed.reject(reason)
+    this.#change.reject(reason)
   }
 }
