@@ -101,7 +101,7 @@ export class MemoryApi {
       const object = { ...content, metadata: { ...content.metadata, uid: found.metadata.uid } }
       return { status: 200, body: shown(this.#store({ at: path, type: 'MODIFIED', object, manager })) }
     }
-    const labels = Object.entries({ ...found.metadata.labels, ...content.metadata.labels })
+    const labels = Object.entries({ ...found.metadata.labels, ...content.metadata?.labels })
     const metadata = { ...found.metadata, labels: Object.fromEntries(labels.filter(([, value]) => value !== null)) }
     return {
       status: 200,

@@ -5,7 +5,7 @@ import { isBlockedBy } from '@windlass/target/condition'
 import type { IDeployment } from 'kubernetes-models/apps/v1'
 import type { IResourceQuota } from 'kubernetes-models/v1'
 import { listObjects, patchObject, readIfAllowed, readObject } from '../../api/live/collection.ts'
-import { conditionOf, isTerminating, type Live, type LiveEvent } from '../../api/live/live-object.ts'
+import { conditionOf, isObserved, isTerminating, type Live, type LiveEvent } from '../../api/live/live-object.ts'
 import { type LivePod, type NamedRequest, podsCollectionOf } from '../../pods/stateful-set.ts'
 import { podReadiness } from '../../readiness/pod.ts'
 
@@ -43,6 +43,7 @@ export async function restartWithSurge(
     const present = pods.filter((pod) => !isTerminating(pod))
     return Object.groupBy(present, ({ metadata }) => (oldIds.includes(metadata.uid) ? 'old' : 'added'))
   }
+  const readDeployment = () => readObject<Live<IDeployment>>({ connection, path, signal })
   let hasTakenOver = false
   await mark(new Date(request.now()).toISOString(), signal)
   try {
@@ -51,7 +52,7 @@ export async function restartWithSurge(
       const { old = [], added = [] } = await readPods()
       hasTakenOver = old.length < oldIds.length
       if (hasTakenOver) return true
-      const live = await readObject<Live<IDeployment>>({ connection, path, signal })
+      const live = await readDeployment()
       const refusal = live?.status?.conditions?.find(({ reason }) => reason === 'FailedCreate')?.message
       if (refusal !== undefined && (await fitsAfterDeletion(refusal, request))) break
       if (refusal !== undefined) throw notStarted(`A new pod of ${name}`, refusal, { reason: 'FailedCreate' })
@@ -61,8 +62,12 @@ export async function restartWithSurge(
     const before = deployment.spec?.template.metadata?.annotations?.[restartedAt] ?? null
     if (!hasTakenOver) await mark(before, AbortSignal.timeout(revertMs))
   }
-  // A waiting pod would take the room of the old one.
-  while ((await readPods()).added) await delay(pollMs, undefined, { signal })
+  // The abandoned ReplicaSet or its waiting pod would take the room of the old pod. The controller scales it down only while that is ready.
+  const isTakenBack = async () => {
+    const live = await readDeployment()
+    return (live === undefined || isObserved(live)) && (await readPods()).added === undefined
+  }
+  while (!(await isTakenBack())) await delay(pollMs, undefined, { signal })
   return false
 }
 
