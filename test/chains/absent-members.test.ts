@@ -43,7 +43,7 @@ async function cutPower(...places: readonly Place[]): Promise<void> {
   }
 }
 
-test.concurrent('a signer whose data has vanished waits for its chain', async () => {
+test.concurrent('a signer whose data has vanished waits for its chain', async ({ expect }) => {
   await using first = await Place.make()
   await using second = await Place.make()
   await startPair(first, second, 2)
@@ -102,7 +102,9 @@ test.concurrent('a withdrawn vote is announced, and the first member after a pow
   expect(text).toContain('--accept-stalled-network')
 })
 
-test.concurrent('the first member after a power cut returns by the advice, although its file lacks a setting', async () => {
+test.concurrent('the first member after a power cut returns by the advice, although its file lacks a setting', async ({
+  expect,
+}) => {
   await using first = await Place.make()
   await using second = await Place.make()
   await startPair(first, second, 2)

@@ -1,6 +1,6 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { type ExpectStatic, test } from 'vitest'
 import { needsProgram } from '../support/harness/needs-program.ts'
 import { Place } from '../support/harness/place.ts'
 
@@ -13,7 +13,7 @@ http.createServer(({ url }, response) => {
 process.on('SIGTERM', () => process.exit())`
 
 /** Starts a routed service, and crashes it during an outage of its provider. */
-async function crashedDuringOutage(place: Place, settings: object) {
+async function crashedDuringOutage(place: Place, settings: object, expect: ExpectStatic) {
   const { rpc, api, trafficMetrics } = place.ports
   const outage = join(place.directory, '.outage')
   const site = {
@@ -40,8 +40,9 @@ async function crashedDuringOutage(place: Place, settings: object) {
 
 test.concurrent('a service that is not ready after a crash gets its clients back', async (context) => {
   needsProgram(context, 'caddy')
+  const { expect } = context
   await using place = await Place.make()
-  const { status } = await crashedDuringOutage(place, {})
+  const { status } = await crashedDuringOutage(place, {}, expect)
   await expect.poll(status).toBe(200)
   const { stdout } = await place.run(['health'])
   expect(stdout).toContain('503')
@@ -50,8 +51,9 @@ test.concurrent('a service that is not ready after a crash gets its clients back
 
 test.concurrent('one that may be migrating keeps them waiting, and health and diagnose say so', async (context) => {
   needsProgram(context, 'caddy')
+  const { expect } = context
   await using place = await Place.make()
-  const { status, endOutage } = await crashedDuringOutage(place, { migrates: true })
+  const { status, endOutage } = await crashedDuringOutage(place, { migrates: true }, expect)
   expect(await status()).toBe(502)
   for (const command of ['health', 'diagnose'])
     await expect
