@@ -46,7 +46,8 @@ describe.runIf(process.env['KUBECONFIG'])('with KUBECONFIG, fields of another fi
   })
 
   test('are taken over by the rollback of a failed release that had changed the object, with a record of it', async () => {
-    place.write({ api: { replicas: 2, env: { FAULT: 'crash-at-start' } } })
+    // A test pod would stop the release before it changes the Deployment.
+    place.write({ api: { replicas: 2, testPod: false, env: { FAULT: 'crash-at-start' } } })
     const { stdout } = await place.ends(3, 'deploy')
     expect(stdout).toContain('release 2 failed and was rolled back')
     const { release } = await place.json<{ release: { rollback: { operations: readonly object[] } } }>('history', '2')
