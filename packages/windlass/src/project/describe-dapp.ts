@@ -3,7 +3,16 @@ import { gap } from '@windlass/stack/gaps'
 import type { DescribedSource } from '../adopt/describe-source.ts'
 import type { ProjectPlace } from './describe-procfile.ts'
 import { productionRemarks } from './production-remarks.ts'
-import { findIn, findScript, installationOf, migrationFilesOf, migrationScripts } from './project-files.ts'
+import {
+  findContractConfigs,
+  findIn,
+  findScript,
+  hardhatConfig,
+  installationOf,
+  migrationFilesOf,
+  migrationScripts,
+  partParents,
+} from './project-files.ts'
 import { type ProjectVariables, readProjectVariables } from './project-variables.ts'
 import {
   block,
@@ -35,15 +44,8 @@ interface DappPlace {
   readonly directory: string
 }
 
-const parents = ['', '*/', '{packages,apps}/*/']
-const hardhatConfig = 'hardhat.config.*'
 const viteConfig = 'vite.config.*'
 const webNames = 'web,frontend,client,ui,app,nextjs'
-
-/** Finds the configurations of Foundry and Hardhat in a project, relative to its root. */
-export function findContractConfigs(root: string): readonly string[] {
-  return findIn(root, ...parents.flatMap((parent) => [`${parent}foundry.toml`, parent + hardhatConfig]))
-}
 
 const nodeLines = block('node:', [
   'kind: chain',
@@ -60,7 +62,7 @@ export function describeDapp(root: string, { directory, available }: ProjectPlac
   const named = (names: string, file = 'package.json') => findIn(root, `{.,packages,apps}/{${names}}/${file}`)
   const contracts = folderOf([...findContractConfigs(root), ...named('contracts,contract')])
   const api = folderOf(named('api,backend,server'), [contracts])
-  const withVite = findIn(root, ...parents.map((parent) => parent + viteConfig))
+  const withVite = findIn(root, ...partParents.map((parent) => parent + viteConfig))
   const web = folderOf([...withVite, ...named(webNames), ...named(webNames, 'index.html')], [api])
 
   const parts = [contractsPart(contracts, place), api && apiPart(api, place), web && webPart(web, place)].flatMap(

@@ -1,4 +1,4 @@
-import { basename, dirname } from 'node:path'
+import { dirname } from 'node:path'
 import { invalidStack } from '@windlass/stack/problem'
 import type { DescribedSource } from '../adopt/describe-source.ts'
 import { productionRemarks } from './production-remarks.ts'
@@ -49,10 +49,6 @@ interface ProcessType {
 const oneOffName = /(^|-)(console|shell|repl|bash|rake|tests?|seeds?|migrate|migrations?|setup|reset|postdeploy)$/
 
 const mostProcfileKiB = 16
-
-export function isProcfile(path: string): boolean {
-  return /^Procfile(\.(?!ya?ml$|json$).+)?$/.test(basename(path))
-}
 
 /** Translates a Procfile, with the lockfiles and env files beside it. Throws `STACK_INVALID` if it is no Procfile. */
 export function describeProcfile(path: string, { directory, available }: ProjectPlace): DescribedSource {

@@ -15,6 +15,19 @@ export function findIn(folder: string, ...patterns: readonly string[]): readonly
     .toSorted((a, b) => depthOf(a) - depthOf(b) || a.localeCompare(b))
 }
 
+export function isProcfile(path: string): boolean {
+  return /^Procfile(\.(?!ya?ml$|json$).+)?$/.test(basename(path))
+}
+
+/** The folders in which a project usually keeps its parts, as prefixes of patterns. */
+export const partParents = ['', '*/', '{packages,apps}/*/']
+export const hardhatConfig = 'hardhat.config.*'
+
+/** Finds the configurations of Foundry and Hardhat in a project, relative to its root. */
+export function findContractConfigs(root: string): readonly string[] {
+  return findIn(root, ...partParents.flatMap((parent) => [`${parent}foundry.toml`, parent + hardhatConfig]))
+}
+
 /** Returns the content of a file, or nothing if there is no such file. */
 export function bytesOf(path: string): Buffer {
   return statSync(path, { throwIfNoEntry: false })?.isFile() ? readFileSync(path) : Buffer.alloc(0)

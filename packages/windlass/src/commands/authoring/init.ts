@@ -10,9 +10,8 @@ import { type CommandContext, type CommandResult, done, usageError } from '../..
 import { shellWord } from '../../load/command-words.ts'
 import { checkSetArguments, helmArguments } from '../../load/set-assignments.ts'
 import { nextStep, readTemplate, type TemplateName, templateNames } from '../../load/stack-template.ts'
-import { describeDapp, findContractConfigs } from '../../project/describe-dapp.ts'
-import { describeProcfile, isProcfile, type ProjectPlace } from '../../project/describe-procfile.ts'
-import { bytesOf, findIn } from '../../project/project-files.ts'
+import type { ProjectPlace } from '../../project/describe-procfile.ts'
+import { bytesOf, findContractConfigs, findIn, isProcfile } from '../../project/project-files.ts'
 import { secretVariables } from '../../target/env-files.ts'
 
 interface InitFlags {
@@ -107,6 +106,7 @@ async function describeDappOrFolder(options: InitFlags, context: CommandContext)
     if (!isCodedError(error) || error.code !== 'STACK_INVALID') throw error
   }
   refuseClusterFlags(options)
+  const { describeDapp } = await import('../../project/describe-dapp.ts')
   return withNextStep(describeDapp(context.directory, projectPlace(options.file, context)), options.file)
 }
 
@@ -149,6 +149,7 @@ async function describePaths(
   if (procfile !== undefined) {
     if (paths.length > 1) throw usageError('A Procfile cannot be combined with other files.', 'Name it alone.')
     refuseClusterFlags(options)
+    const { describeProcfile } = await import('../../project/describe-procfile.ts')
     return withNextStep(describeProcfile(procfile, projectPlace(file, context)), file)
   }
   const { describeCompose } = await import('../../adopt/describe-compose.ts')
