@@ -18,7 +18,7 @@ test('a restart without room returns only once the controller has seen that it w
     spec: { selector: { matchLabels: labels }, template: {} },
     status: { observedGeneration: 2, conditions: [{ reason: 'FailedCreate', message: refusal }] },
   })
-  const deployment = () => api.objects.get(`${deployments}/api`) as Live<IDeployment>
+  const deployment = () => api.objects.get(`${deployments}/api`) as unknown as Live<IDeployment>
   let patches = 0
   let readsAfterRevert = 0
   using connection = api.connect(async (_, { method, path }) => {
@@ -29,7 +29,8 @@ test('a restart without room returns only once the controller has seen that it w
   })
   const { signal } = new AbortController()
   const request = { connection, namespace: 'shop', name: 'api', restartBudget: 3, now: () => api.nowMs, signal }
+  const pod = api.objects.get(`${pods}/api-old`) as unknown as LivePod
 
-  expect(await restartWithSurge(request, deployment(), [api.objects.get(`${pods}/api-old`) as LivePod])).toBe(false)
+  expect(await restartWithSurge(request, deployment(), [pod])).toBe(false)
   expect(deployment().status?.observedGeneration).toBe(3)
 })
