@@ -215,7 +215,8 @@ export class ReplicaRunner {
       forgetFinished(home, name)
       closeGate(home, launch)
       const run = beginRun(home, name, this.#status.run)
-      const onStarted = (handle: ProcessHandle) => this.#started(wanted, handle, run)
+      const onStarted = (handle: ProcessHandle, launchedAtMs: number) =>
+        this.#started(wanted, handle, run, launchedAtMs)
       const inherited = inheritedByVersion(home, this.#set, launch.content)
       await startProcess({ launch, program, inherited, logPath: logPathOf(home, name), onStarted })
     } catch (error) {
@@ -244,7 +245,7 @@ export class ReplicaRunner {
     return finding
   }
 
-  #started(wanted: DesiredReplica, handle: ProcessHandle, run: number): void {
+  #started(wanted: DesiredReplica, handle: ProcessHandle, run: number, launchedAtMs: number): void {
     const { digest, revision, care, launch } = wanted
     const { stopGraceMs, stopSignal } = care
     const started = { process: handle.identity, run, startedAtMs: Date.now(), digest, revision }
@@ -252,7 +253,7 @@ export class ReplicaRunner {
     this.#find(starting, { ...started, stopGraceMs, stopSignal })
     this.#context.log('started', { replica: wanted.name, pid: handle.identity.pid, revision })
     if (isOwnProgram(launch))
-      this.#context.writes.follow(wanted.name, { pid: handle.identity.pid, launch, isNew: true })
+      this.#context.writes.follow(wanted.name, { pid: handle.identity.pid, launch, launchedAtMs })
     this.#watch(this.#attach(handle, revision, launch), wanted)
   }
 

@@ -17,5 +17,5 @@ export function resumeRun(
   run.launch = launch
   if (container) void connectContainer(container)
   if (container && !container.compose) void joinStackNetwork(home, container, networkNames(set, name))
-  if (isOwnProgram(launch)) writes.follow(name, { pid: run.handle.identity.pid, launch, isNew: false })
+  if (isOwnProgram(launch)) writes.follow(name, { pid: run.handle.identity.pid, launch })
 }

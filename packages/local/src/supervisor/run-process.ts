@@ -24,7 +24,7 @@ interface StartOptions {
   readonly program: Program
   readonly inherited: Readonly<Record<string, string>>
   readonly logPath: string
-  readonly onStarted: (handle: ProcessHandle) => void
+  readonly onStarted: (handle: ProcessHandle, launchedAtMs: number) => void
 }
 
 /**
@@ -45,6 +45,7 @@ export async function startProcess({ launch, program, inherited, logPath, onStar
   const env: Record<string, string> = { ...inherited, ...own }
   const log = openSync(logPath, 'a', 0o600)
   try {
+    const launchedAtMs = Date.now()
     const child = spawn(file, words, { cwd: directory, env, detached: true, stdio: ['ignore', log, log] })
     if (child.pid === undefined) {
       const [cause] = await once(child, 'error')
@@ -55,7 +56,8 @@ export async function startProcess({ launch, program, inherited, logPath, onStar
     })
     void recordTimes(logPath, ended, true)
     // A child that has already ended is a zombie until its exit event, so its start time can no longer be read.
-    onStarted({ identity: identifyProcess(child.pid) ?? { pid: child.pid, started: 'ended at once' }, ended })
+    const identity = identifyProcess(child.pid) ?? { pid: child.pid, started: 'ended at once' }
+    onStarted({ identity, ended }, launchedAtMs)
   } finally {
     closeSync(log)
   }

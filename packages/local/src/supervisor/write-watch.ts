@@ -26,6 +26,13 @@ interface Writer {
   pending: Pick<WriteWindow, 'fromMs' | 'isStarting'> | undefined
 }
 
+interface FollowedProgram {
+  readonly pid: number
+  readonly launch: Launch
+  /** The moment before the process was spawned. Missing if an earlier supervisor has started it. */
+  readonly launchedAtMs?: number
+}
+
 const sampleMs = 500
 const orphanLookMs = 10_000
 /** The pause after a look at the files, as a multiple of its time: a program that always writes costs 1 % of a core. */
@@ -57,13 +64,13 @@ export class WriteWatch implements Disposable {
   }
 
   /** Begins to watch a program of the user. */
-  follow(replica: string, options: { readonly pid: number; readonly launch: Launch; readonly isNew: boolean }): void {
-    const { pid, launch, isNew } = options
+  follow(replica: string, { pid, launch, launchedAtMs }: FollowedProgram): void {
+    const isNew = launchedAtMs !== undefined
     const directory = codeDirectory(launch.entry, launch.directory)
     const only = writableCodeOf(launch)
     const countsPages = countingFileSystems.includes(ifReadable(() => statfsSync(directory).type) ?? 0)
     const last = isNew
-      ? { atMs: Date.now() - startSlackMs, counts: { chars: 0, pageBytes: 0 }, logBytes: 0 }
+      ? { atMs: launchedAtMs, counts: { chars: 0, pageBytes: 0 }, logBytes: 0 }
       : { atMs: Date.now(), counts: writeCounts([pid]), logBytes: sizeOf(logPathOf(this.#home, replica)) }
     this.#writers.set(replica, { pid, only, countsPages, isStarting: isNew, orphans: [], last, pending: undefined })
     this.#timer ??= setInterval(() => this.#tick(), sampleMs)
@@ -164,6 +171,3 @@ export class WriteWatch implements Disposable {
     }
   }
 }
-
-/** A program runs for a moment before its start is reported. */
-const startSlackMs = 50
