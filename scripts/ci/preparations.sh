@@ -49,7 +49,9 @@ prepare_caddy() { micromamba create -y -q -p "$work/newest-caddy" -c conda-forge
 
 # conda-forge has no mongosh.
 prepare_databases() {
-  micromamba create -y -q -p "$work/mongodb" -c conda-forge mongodb mongo-tools &&
+  # PostgreSQL does not run as root, so another user must reach its programs.
+  chmod go+x "$work" &&
+    micromamba create -y -q -p "$work/mongodb" -c conda-forge mongodb mongo-tools &&
     micromamba create -y -q -p "$work/postgresql" -c conda-forge postgresql &&
     micromamba create -y -q -p "$work/older-postgresql" -c conda-forge postgresql=13 &&
     export OLDER_POSTGRES=$work/older-postgresql/bin &&
