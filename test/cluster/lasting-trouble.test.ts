@@ -49,7 +49,8 @@ describe.runIf(process.env['KUBECONFIG'])('with KUBECONFIG, a release goes throu
 
   test('or back, with old pods that start anew during the update and keep their own configuration', async () => {
     const before = (await api()).filter(({ ready }) => ready)
-    place.write({ api: { env: { VERSION: '2' }, config: { colour: 'bleu' } } })
+    // A test pod would stop the release before the update begins.
+    place.write({ api: { testPod: false, env: { VERSION: '2' }, config: { colour: 'bleu' } } })
     const failing = place.start(['deploy'])
     await failing.line(/api: waiting/)
     await kubectl(place.namespace, 'delete', 'pod', before[0]?.name ?? '')

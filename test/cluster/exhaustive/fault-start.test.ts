@@ -31,7 +31,7 @@ describe('a program that', () => {
     // Enough time for it to start running, even on a busy host.
     const report = await place.fails({ api: { env: { FAULT: 'not-ready' } } }, '--timeout', '40')
     expect(report).toMatch(
-      /^tested-api-\S+ (is not ready|cannot run), since its probe does not pass: .*503.* Release \d+ stopped at the step "[^"]+ must be ready", not done within 40 s\./m,
+      /^tested-api-test-\S+ (is not ready|cannot run), since its probe does not pass: .*503.* Release \d+ stopped at the step "api changes, and its replicas restart", not done within 40 s\./m,
     )
     expect(report).toMatch(/tested-api-\S+ and tested-api-\S+ keep serving\./)
   })
