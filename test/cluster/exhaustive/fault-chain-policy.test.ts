@@ -61,8 +61,8 @@ describe('a chain whose nodes can no longer connect, because a policy was change
     return end.stdout
   }
 
-  test('by hand: the release is rolled back, with the original policy', async () => {
-    place.write(nodesOf(1_900))
+  test('by hand: a release that has changed the policy too is rolled back, with the original policy', async () => {
+    place.write({ node: { ...nodesOf(1_900).node, egress: [{ cidr: '192.0.2.0/24', why: 'a price feed' }] } })
     const report = await deployCut('kubectl-edit', 3)
     expect(report).toContain('Everything was rolled back to release 1 and verified.')
     await expectOneRelease(place)
@@ -73,6 +73,7 @@ describe('a chain whose nodes can no longer connect, because a policy was change
     const { spec } = await readPolicy()
     const report = await deployCut('policy-controller', 5)
     expect(report).toContain('Rolling back to release 1 failed too: ')
+    expect(report).toContain('It has left what others changed in NetworkPolicy xai-blockchain-node, which may be')
     expect((await place.ends(1, 'deploy')).stderr).toContain('policy-controller manages .spec.')
 
     await writeAs('policy-controller', policy(), { spec })

@@ -41,6 +41,8 @@ export type Aftermath =
       readonly to: number | undefined
       readonly why: string
       readonly component?: string | undefined
+      /** Objects that others have changed, and that the rollback has left as they are: `NetworkPolicy api`. */
+      readonly hotFixes?: readonly string[]
     }
   | { readonly kind: 'rollback-interrupted'; readonly to: number | undefined }
 
@@ -180,8 +182,12 @@ export function aftermathSentence(aftermath: Aftermath, input: DiagnosisInput): 
       return 'Nothing had been changed.'
     case 'rolled-back':
       return rolledBack(aftermath)
-    case 'rollback-failed':
-      return `Rolling back ${back(aftermath.to)} failed too: ${partsOfFinding({ finding: aftermath.why }).what}`
+    case 'rollback-failed': {
+      const { to, why, hotFixes = [] } = aftermath
+      const failed = `Rolling back ${back(to)} failed too: ${partsOfFinding({ finding: why }).what}`
+      if (hotFixes.length === 0) return failed
+      return `${failed} It has left what others changed in ${listed(hotFixes)}, which may be the cause.`
+    }
     case 'rollback-interrupted':
       return `Rolling back ${back(aftermath.to)} was interrupted.`
   }

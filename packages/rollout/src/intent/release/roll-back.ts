@@ -48,6 +48,8 @@ export interface FailedRun extends ReleaseRun {
   readonly measuredUntilMs?: number | undefined
   /** The components whose jobs the rollback runs, even though they are assumed to be migrations. */
   readonly reruns?: readonly string[]
+  /** Ids of the resources whose hot fixes the rollback leaves. */
+  readonly untouched?: ReadonlySet<string>
 }
 
 /** The maximum number of rollback attempts. */
@@ -100,10 +102,15 @@ async function tryRollBack(run: FailedRun): Promise<Attempt> {
   }
 }
 
-function failedAttempt({ release, fallback }: FailedRun, why: string, failure?: Failure): Attempt {
+function failedAttempt(
+  { release, fallback, untouched = new Set() }: FailedRun,
+  why: string,
+  failure?: Failure,
+): Attempt {
   const isErroneous = failure?.cause === 'target-error'
   const component = isErroneous ? undefined : failure?.component
-  const aftermath = { kind: 'rollback-failed', to: fallback?.release.number, why, component } as const
+  const hotFixes = component === undefined ? [] : [...untouched].map(objectName)
+  const aftermath = { kind: 'rollback-failed', to: fallback?.release.number, why, component, hotFixes } as const
   return { status: 'rollback-failed', release, aftermath, isErroneous }
 }
 
@@ -146,7 +153,7 @@ async function draftRollBack(run: FailedRun): Promise<IntentDraft<Plan, { readon
           measuredUntilMs: run.measuredUntilMs,
         },
         finish: async (trace) => ({
-          result: { attempt: await endRollBack({ ...run, release, plan }, restorable, trace) },
+          result: { attempt: await endRollBack({ ...run, release, plan, untouched }, restorable, trace) },
         }),
       }
     },
