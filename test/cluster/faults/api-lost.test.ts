@@ -112,7 +112,8 @@ describe.runIf(clusterFault)('with CLUSTER_FAULT, an API server that dies and co
   test('while a deploy rolls back only delays it, and the previous release serves again', async ({ expect }) => {
     await using served = await servedRelease()
     const { place, party, meetAgain, isWhole } = served
-    place.write({ api: { image: await missingImage() } })
+    // After a failed test pod, the rollback would have nothing to write.
+    place.write({ api: { testPod: false, image: await missingImage() } })
     const since = /^PATCH \S+\/deployments\/tested-api\S* .*stand-in@sha256:/
     const deploy = place.start(['deploy'], signalled({ signal: 'SIGSTOP', beforeWrite: 1, since }))
     await deploy.line(/rolling back release 2 to release 1/)

@@ -6,14 +6,14 @@ import { unpulledStandIn } from '../harness/registry-image.ts'
 import { expectOneRelease } from '../harness/stacks/one-release.ts'
 import { smallRelease } from '../harness/stacks/small-release.ts'
 
-test.runIf(clusterFault)(
-  'with CLUSTER_FAULT, a deploy waits for a registry that does not answer, and later denies access',
-  async () => {
+test.runIf(clusterFault).each([false, true])(
+  'with CLUSTER_FAULT, a deploy waits for a registry that does not answer, and later denies access (test pod: %s)',
+  async (testPod) => {
     await using place = await smallRelease()
     await place.ends(0, 'deploy')
     const claims = await place.uidsOfClaims()
     await using watch = watchReady(place.namespace, { least: 2, of: 'api' })
-    place.write({ api: { image: await unpulledStandIn() } })
+    place.write({ api: { testPod, image: await unpulledStandIn() } })
 
     await using away = await registryAway()
     const deploy = place.start(['deploy'])
@@ -35,7 +35,8 @@ test.runIf(clusterFault)(
       const { exitCode, stdout } = await place.run('health')
       expect(exitCode, stdout).toBe(1)
       expect(stdout).toMatch(/degraded: release 2 is under way, by windlass deploy by/)
-      expect(stdout).toMatch(why)
+      // A test pod is no replica, so `health` does not judge it.
+      if (!testPod) expect(stdout).toMatch(why)
     }
   },
 )

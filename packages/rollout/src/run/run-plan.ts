@@ -38,6 +38,8 @@ export interface OperationTurn {
   readonly signal: AbortSignal
   /** Lets later operations go ahead, and resolves once nothing else can run. */
   postpone(postponement: Postponement): Promise<void>
+  /** Reports what the operation waits for. */
+  reportWait(reason: string): void
 }
 
 export interface RunPlanOptions {
@@ -222,7 +224,13 @@ class PlanRun {
       this.#nextEnd.resolve()
       return this.#queue.postpone(operation, postponement, signal)
     }
-    return { signal, postpone }
+    const reportWait = (reason: string) =>
+      this.#options.emit({
+        type: 'operation-progress',
+        ...this.#event(operation),
+        verdict: { state: 'waiting', reason },
+      })
+    return { signal, postpone, reportWait }
   }
 
   async #doWithinTime(operation: AnyOperation, halted: AbortSignal): Promise<OperationOutcome> {

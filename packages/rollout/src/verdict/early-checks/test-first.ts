@@ -31,7 +31,7 @@ export async function testFirst(
   const tests = testPods && wantsTestPod(release, deployment, before) ? await requestsFor(deployment) : []
   if (!testPods || !gate || tests.length === 0 || !mayWait(run)) return { state: 'undecided' }
 
-  const context = { run, testPods, pending, deployment, gate, tests }
+  const context = { run, testPods, pending, deployment, gate, tests, reportWait: turn.reportWait }
   const say = (reason: string) =>
     emit({ type: 'route-progress', component: deployment.component, reason, atMs: clock.nowMs() })
   const untested = (reason: string) => {

@@ -49,6 +49,16 @@ test.each([
   expect(cluster).toMatchObject({ applies: [], testPods: [] })
 })
 
+test('a release that waits for its test pod says why, once for each reason', async () => {
+  const cluster = await startApi(works, {}, { behaviour: 'stuck' })
+  await cluster.deploy(2)
+  const waits = cluster.events.flatMap((one) =>
+    one.type === 'operation-progress' && one.kind === 'apply' ? one.verdict.reason : [],
+  )
+  expect(waits.at(-1)).toMatch(/^the test pod api-test-0 is progressing \(NotReady\): /)
+  expect(waits).toEqual([...new Set(waits)])
+})
+
 test.each([
   [500, 25, verified],
   [500, 35, rolledBack('api')],

@@ -9,6 +9,7 @@ import { serves } from '../../plan/replica-state.ts'
 import type { ReplicaRequest } from '../../routes/replica-requests.ts'
 import { deadlineMs, defaultDeadlines, limitHint } from '../../run/deadlines.ts'
 import type { Failure } from '../../run/rollout-event.ts'
+import type { OperationTurn } from '../../run/run-plan.ts'
 import type { FailedResult } from '../final-checks/final-check.ts'
 import { isEvicted } from '../replicas/evictions.ts'
 import type { VerifiedRun } from '../verified-run.ts'
@@ -25,6 +26,7 @@ export interface TestPodContext {
   /** The gate that would wait for the first real pod. The test pod gets its time. */
   readonly gate: AnyOperation
   readonly tests: readonly ReplicaRequest[]
+  readonly reportWait: OperationTurn['reportWait']
 }
 
 export type TestPodResult =
@@ -73,6 +75,7 @@ async function awaitStart(context: TestPodContext, name: string): Promise<TestPo
   const stores = storesBeside(plan.rendered, deployment.id)
   let timedFromMs = createdMs
   let isSeen = false
+  let reported = ''
   for await (const observation of observations(run)) {
     const observed = observation.resources.find(({ id }) => id === deployment.id)
     const pod = observed?.testPod?.name === name ? observed.testPod : undefined
@@ -96,6 +99,8 @@ async function awaitStart(context: TestPodContext, name: string): Promise<TestPo
       const late = `not done within ${Math.round(startMsOf(context) / 1_000)} s: ${found}`
       return startFailure(context, pod, { cause: 'deadline', detail: late, hint: limitHint(gate, plan.rendered) })
     }
+    if (found !== reported) context.reportWait(`the test pod ${found}`)
+    reported = found
   }
   throw signal.reason
 }
@@ -125,7 +130,9 @@ function startFailure(
   return { state: 'failed', name: component, pod: pod.name, failure, fault: { kind: 'gate', component, resource } }
 }
 
-async function compare({ run, pending, deployment, tests }: TestPodContext, name: string): Promise<TestPodResult> {
+async function compare(context: TestPodContext, name: string): Promise<TestPodResult> {
+  const { run, pending, deployment, tests } = context
+  context.reportWait(`the test pod ${name} gets its test requests`)
   let isGone = false
   const findPair = async (): Promise<VersionPair | undefined> => {
     const { replicas, testPod } = (await observeWorkload(run, deployment.id)) ?? {}
