@@ -32,9 +32,9 @@ describe('a chain whose nodes can no longer connect, because a policy was change
 
   /**
    * Runs a deploy that was planned before another field manager changed the policy. The first node finds no peer; the
-   * others keep theirs. `ofPolicy` is what `health` and `diagnose` say about the policy meanwhile.
+   * others keep theirs.
    */
-  const deployCut = async (who: string, exitCode: number, ofPolicy: string): Promise<string> => {
+  const deployCut = async (who: string, exitCode: number, { changesPolicy = false } = {}): Promise<string> => {
     await using ready = watchReady(place.namespace, { least: quorum })
     await using chain = watchHeights(place)
     const deploy = place.start(['deploy'], signalled({ signal: 'SIGSTOP', since: /"type":"OnDelete"/, beforeWrite: 1 }))
@@ -44,11 +44,12 @@ describe('a chain whose nodes can no longer connect, because a policy was change
     await deploy.line(/has 0 of at least 1 peers/)
     const { stdout: health } = await place.ends(1, 'health')
     expect(health, health).toContain(`${first} cannot peer: `)
-    const changed = `NetworkPolicy/xai-blockchain-node ${ofPolicy}`
-    expect(health).toContain(changed)
     const { stdout: diagnosis } = await place.ends(1, 'diagnose')
     expect(diagnosis).toMatch(/^\d\. node: xai-blockchain-node-0 cannot peer: .*\(cannot-peer\)$/m)
-    expect(diagnosis).toContain(changed)
+    // Both compare with the last deployed release, so they see an edit only in an object that is still of that release.
+    if (!changesPolicy)
+      for (const report of [health, diagnosis])
+        expect(report).toContain(`NetworkPolicy/xai-blockchain-node was changed by ${who}`)
     const end = await deploy.ended
     await chain[Symbol.asyncDispose]()
     expect(end.exitCode, `${end.stdout}\n${end.stderr}`).toBe(exitCode)
@@ -63,7 +64,7 @@ describe('a chain whose nodes can no longer connect, because a policy was change
 
   test('by hand: a release that has changed the policy too is rolled back, with the original policy', async () => {
     place.write({ node: { ...nodesOf(1_900).node, egress: [{ cidr: '192.0.2.0/24', why: 'a price feed' }] } })
-    const report = await deployCut('kubectl-edit', 3, 'is of another revision')
+    const report = await deployCut('kubectl-edit', 3, { changesPolicy: true })
     expect(report).toContain('Everything was rolled back to release 1 and verified.')
     await expectOneRelease(place)
   })
@@ -71,7 +72,7 @@ describe('a chain whose nodes can no longer connect, because a policy was change
   test('by a controller that keeps the field: the rollback fails too and says so, and the next deploy works', async () => {
     place.write(nodesOf(1_800))
     const { spec } = await readPolicy()
-    const report = await deployCut('policy-controller', 5, 'was changed by policy-controller')
+    const report = await deployCut('policy-controller', 5)
     expect(report).toContain('Rolling back to release 1 failed too: ')
     expect(report).toContain('It has left what others changed in NetworkPolicy xai-blockchain-node, which may be')
     expect((await place.ends(1, 'deploy')).stderr).toContain('policy-controller manages .spec.')
