@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { headOf } from '../support/chains/chain.ts'
 import { ChainWatch, fewestAnswering } from '../support/chains/chain-watch.ts'
-import { isAlive, replicaProcesses } from '../support/harness/home-processes.ts'
+import { replicaProcesses } from '../support/harness/home-processes.ts'
 import { KilledStack } from '../support/harness/killed-stack.ts'
 import type { Place } from '../support/harness/place.ts'
 import { stoppedAtFirstNode } from '../support/harness/stopped-release.ts'
@@ -52,9 +52,7 @@ describe('changing a running release', () => {
 
     test('of a node: a deploy leaves the others alone', async () => {
       const before = replicaProcesses(place.home)
-      const pid = before['node-1'] ?? 0
-      process.kill(pid, 'SIGKILL')
-      await expect.poll(() => isAlive(pid)).toBe(false)
+      await running.killProcesses([before['node-1']])
       await running.expectDegraded(/node-1 (is|crashes)/)
       await place.done(['deploy', stack])
       await running.expectOneRelease()

@@ -16,7 +16,7 @@ describe('after kill -9 at any point, no block is lost and the next command work
   test('a node and the detector', async () => {
     const before = replicaProcesses(stack.place.home)
     const killed = ['node-1', 'detector-0']
-    for (const replica of killed) process.kill(before[replica] ?? 0, 'SIGKILL')
+    await stack.killProcesses(killed.map((replica) => before[replica]))
     const report = await stack.health()
     for (const replica of killed) expect(report.reasons).toEqual(reasonsWith(new RegExp(`${replica} (is|crashes)`)))
     expect(report.state).toBe('unhealthy')
@@ -30,7 +30,7 @@ describe('after kill -9 at any point, no block is lost and the next command work
 
   test('the supervisor', async () => {
     const before = replicaProcesses(stack.place.home)
-    process.kill(supervisorProcess(stack.place.home) ?? 0, 'SIGKILL')
+    await stack.killProcesses([supervisorProcess(stack.place.home)])
     expect(await stack.health()).toMatchObject({
       state: 'degraded',
       reasons: reasonsWith(/supervisor is not running/),
@@ -41,7 +41,7 @@ describe('after kill -9 at any point, no block is lost and the next command work
   })
 
   test('everything', async () => {
-    for (const pid of stack.processes()) process.kill(pid, 'SIGKILL')
+    await stack.killProcesses(stack.processes())
     expect(await stack.health()).toMatchObject({ state: 'unhealthy', reasons: reasonsWith(/0 of 3 replicas serve/) })
     await stack.place.done(['deploy', stack.file])
     await stack.expectOneRelease()

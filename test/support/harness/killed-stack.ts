@@ -1,5 +1,6 @@
 import type { ReleaseHealth } from '@windlass/rollout/health'
 import { expect, vi } from 'vitest'
+import { identifyProcess } from '../../../packages/local/src/processes/process-identity.ts'
 import { blockAt, type KnownBlock, settledBlock } from '../chains/chain.ts'
 import { processesIn, replicaProcesses, supervisorProcess } from './home-processes.ts'
 import { type Overrides, Place } from './place.ts'
@@ -38,6 +39,13 @@ export class KilledStack implements AsyncDisposable {
   /** Ids of all recorded processes: the supervisor and the replicas. */
   processes(): readonly number[] {
     return [supervisorProcess(this.place.home) ?? 0, ...Object.values(replicaProcesses(this.place.home))]
+  }
+
+  /** Kills processes and waits until they have ended, which on a busy machine takes longer than a `health`. */
+  async killProcesses(pids: readonly (number | undefined)[]): Promise<void> {
+    const killed = pids.map((pid) => pid ?? expect.unreachable('The process does not run.'))
+    for (const pid of killed) process.kill(pid, 'SIGKILL')
+    await expect.poll(() => killed.filter(identifyProcess), { interval: 5 }).toEqual([])
   }
 
   /** Runs a command and kills it as soon as it reports `event`. */
