@@ -228,7 +228,7 @@ describe('the paragraph', () => {
     expect(write({ kind: 'rolled-back', to: 6, kept: [], givenBack: ['Service api'] })).toBe(
       `${back} Restored to the previous owner: Service api.${lines}`,
     )
-    expect(write({ kind: 'rollback-failed', to: 6, why: 'api crashes', hotFixes: ['ConfigMap api'] })).toContain(
+    expect(write({ kind: 'rollback-failed', to: 6, why: 'api crashes', leftChanged: ['ConfigMap api'] })).toContain(
       'failed too: api crashes. It has left what others changed in ConfigMap api, which may be the cause.',
     )
     expect(write({ kind: 'rollback-failed', to: 6, why: 'the disk is full' })).toBe(

@@ -42,7 +42,7 @@ export type Aftermath =
       readonly why: string
       readonly component?: string | undefined
       /** Objects that others have changed, and that the rollback has left as they are: `NetworkPolicy api`. */
-      readonly hotFixes?: readonly string[]
+      readonly leftChanged?: readonly string[]
     }
   | { readonly kind: 'rollback-interrupted'; readonly to: number | undefined }
 
@@ -183,10 +183,10 @@ export function aftermathSentence(aftermath: Aftermath, input: DiagnosisInput): 
     case 'rolled-back':
       return rolledBack(aftermath)
     case 'rollback-failed': {
-      const { to, why, hotFixes = [] } = aftermath
+      const { to, why, leftChanged = [] } = aftermath
       const failed = `Rolling back ${back(to)} failed too: ${partsOfFinding({ finding: why }).what}`
-      if (hotFixes.length === 0) return failed
-      return `${failed} It has left what others changed in ${listed(hotFixes)}, which may be the cause.`
+      if (leftChanged.length === 0) return failed
+      return `${failed} It has left what others changed in ${listed(leftChanged)}, which may be the cause.`
     }
     case 'rollback-interrupted':
       return `Rolling back ${back(aftermath.to)} was interrupted.`

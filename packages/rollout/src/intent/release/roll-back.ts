@@ -27,6 +27,7 @@ import { unservedRevisions } from '../../safety/release/unserved-revisions.ts'
 import type { Situation } from '../../safety/situation.ts'
 import type { Consents } from '../../store/consent.ts'
 import type { Trace } from '../../verdict/judge.ts'
+import { changesOfOthers } from './changes-of-others.ts'
 import { withOutageWarning } from './outage-warnings.ts'
 import type { ReleaseRun } from './release-context.ts'
 import { type RestorableRelease, restorableRelease } from './restorable-release.ts'
@@ -48,8 +49,8 @@ export interface FailedRun extends ReleaseRun {
   readonly measuredUntilMs?: number | undefined
   /** The components whose jobs the rollback runs, even though they are assumed to be migrations. */
   readonly reruns?: readonly string[]
-  /** Ids of the resources whose hot fixes the rollback leaves. */
-  readonly untouched?: ReadonlySet<string>
+  /** Ids of the resources in which the rollback leaves what others have changed. */
+  readonly changedByOthers?: readonly string[]
 }
 
 /** The maximum number of rollback attempts. */
@@ -103,14 +104,14 @@ async function tryRollBack(run: FailedRun): Promise<Attempt> {
 }
 
 function failedAttempt(
-  { release, fallback, untouched = new Set() }: FailedRun,
+  { release, fallback, changedByOthers = [] }: FailedRun,
   why: string,
   failure?: Failure,
 ): Attempt {
   const isErroneous = failure?.cause === 'target-error'
   const component = isErroneous ? undefined : failure?.component
-  const hotFixes = component === undefined ? [] : [...untouched].map(objectName)
-  const aftermath = { kind: 'rollback-failed', to: fallback?.release.number, why, component, hotFixes } as const
+  const leftChanged = component === undefined ? [] : changedByOthers.map(objectName)
+  const aftermath = { kind: 'rollback-failed', to: fallback?.release.number, why, component, leftChanged } as const
   return { status: 'rollback-failed', release, aftermath, isErroneous }
 }
 
@@ -125,7 +126,9 @@ async function draftRollBack(run: FailedRun): Promise<IntentDraft<Plan, { readon
   // The release has already waited for its migrations. A new check could not tell which unresponsive replicas had
   // answered before.
   const situation = await readSituation(locked, { ...known, ignoresMigrations: true })
-  const untouched = untouchedHotFixes(restorable?.release, observation)
+  const { hotFixed, controlled } = changesOfOthers(restorable?.release.rendered.resources ?? [], observation)
+  const untouched = new Set(hotFixed)
+  const changedByOthers = [...new Set([...hotFixed, ...controlled])]
   const differences = (observation.differences ?? []).filter(({ id }) => !untouched.has(id))
   return {
     plan: planRollBack(run, restorable, { ...situation, observation: { ...situation.observation, differences } }),
@@ -153,26 +156,11 @@ async function draftRollBack(run: FailedRun): Promise<IntentDraft<Plan, { readon
           measuredUntilMs: run.measuredUntilMs,
         },
         finish: async (trace) => ({
-          result: { attempt: await endRollBack({ ...run, release, plan, untouched }, restorable, trace) },
+          result: { attempt: await endRollBack({ ...run, release, plan, changedByOthers }, restorable, trace) },
         }),
       }
     },
   }
-}
-
-/** Finds the resources that others have changed, and that the failed release has not. Undoing that release leaves them as they are. */
-function untouchedHotFixes(
-  fallback: Release | undefined,
-  { resources, differences = [] }: Observation,
-): ReadonlySet<string> {
-  const hasFallback = (id: string) =>
-    fallback?.rendered.resources.some(
-      (one) => one.id === id && resources.some((seen) => seen.id === id && seen.digest === one.digest),
-    )
-  const fixed = differences.filter(
-    ({ id, changedBy, leftovers }) => changedBy.length > 0 && !leftovers && hasFallback(id),
-  )
-  return new Set(fixed.map(({ id }) => id))
 }
 
 /** Records the outcome of a rollback attempt. Here, `run.plan` is the rollback's plan. */
