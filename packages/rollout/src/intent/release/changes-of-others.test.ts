@@ -38,8 +38,8 @@ async function reportWith(change: Partial<ResourceDifference>): Promise<string |
       isRollingBack ||= type === 'rollback-started'
     },
   })
-  expect(result.state).toBe('rollback-failed')
-  return result.release?.paragraph
+  if (result.state !== 'rollback-failed') throw new Error(`The release has ended as ${result.state}.`)
+  return result.release.paragraph
 }
 
 test.each([
