@@ -28,5 +28,6 @@ test('a program that has crashed twice and is starting again is not called slow'
 test('a refused probe names the host that it sent', async () => {
   const program = `http.createServer((request, response) => response.writeHead(400).end('got ' + request.headers.host))
     .listen(process.env.WINDLASS_HTTP_PORT, '127.0.0.1')`
-  expect(await failureOf(program, 6)).toMatch(/answers 400 to the host (\S+), which it must accept: got \1/)
+  // The limit must expire, but only after a busy machine has started the program.
+  expect(await failureOf(program, 20)).toMatch(/answers 400 to the host (\S+), which it must accept: got \1/)
 })
