@@ -1,8 +1,8 @@
 import type { NodeFacts } from '@windlass/facts/chain-facts'
-import type { ResourceDifference } from '@windlass/target/difference'
 import { type Readiness, withCondition } from '@windlass/target/observation'
 import { describe, expect, it } from 'vitest'
 import { answering, hashOf, recorded, silent } from '../../testing/recorded-facts.ts'
+import { resourceDifference } from '../../testing/resource-difference.ts'
 import { chainGate, chainRelease } from '../../testing/simulated-release.ts'
 import type { Failure } from '../run/rollout-event.ts'
 import { type DiagnosisInput, diagnoseFailure } from './diagnose-failure.ts'
@@ -149,11 +149,8 @@ describe('a diagnosis', () => {
     const [resource] = seen.observation?.resources ?? []
     const [wanted] = seen.rendered.resources
     if (!resource || !wanted) throw new Error('nothing was seen')
-    const difference: ResourceDifference = {
-      ...{ id: wanted.id, holder: { kind: 'this-release' }, from: {}, to: {}, owners: [] },
-      ...({ replicas: 'stay', volumes: 'same', way: { kind: 'in-place' } } as const),
-      changedBy: [{ owner: 'kubectl-edit', field: '.spec.ingress' }],
-    }
+    const changedBy = [{ owner: 'kubectl-edit', field: '.spec.ingress' }]
+    const difference = resourceDifference({ id: wanted.id, from: {}, to: {}, changedBy })
     const findingWhere = (digest: string) => {
       const resources = [{ ...resource, id: wanted.id, digest }]
       return diagnoseFailure({ ...seen, observation: { atMs: 0, resources, warnings: [], differences: [difference] } })

@@ -1,5 +1,6 @@
 import type { ResourceDifference } from '@windlass/target/difference'
 import { expect, test } from 'vitest'
+import { resourceDifference } from '../../testing/resource-difference.ts'
 import { chainRelease } from '../../testing/simulated-release.ts'
 import { simulate } from '../../testing/simulation.ts'
 
@@ -9,15 +10,7 @@ async function deployChangedBy(change: Pick<ResourceDifference, 'from' | 'to' | 
   await deploy(chainRelease({}))
   const next = chainRelease({ app: { version: 2 } })
   const digest = next.resources[1]?.digest
-  const reset: ResourceDifference = {
-    ...change,
-    id: 'sim/app',
-    holder: { kind: 'this-release' },
-    replicas: 'restart',
-    changedBy: [],
-    way: { kind: 'in-place' },
-    volumes: 'same',
-  }
+  const reset = resourceDifference({ ...change, id: 'sim/app', replicas: 'restart' })
   const observe = target.observe.bind(target)
   target.observe = async (options = { signal: new AbortController().signal }) => {
     const seen = await observe(options)

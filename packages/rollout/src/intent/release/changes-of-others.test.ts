@@ -1,5 +1,6 @@
 import type { ResourceDifference } from '@windlass/target/difference'
 import { expect, test } from 'vitest'
+import { resourceDifference } from '../../../testing/resource-difference.ts'
 import { goodBody, simulatedResource } from '../../../testing/simulated-body.ts'
 import { chainRelease } from '../../../testing/simulated-release.ts'
 import { simulate } from '../../../testing/simulation.ts'
@@ -15,18 +16,7 @@ function withPolicy(bodies: Parameters<typeof chainRelease>[0]) {
 async function reportWith(change: Partial<ResourceDifference>): Promise<string | undefined> {
   const { deploy, target } = simulate()
   await deploy(withPolicy({ app: { behaviour: 'crash' } }), { until: 'applied' })
-  const difference: ResourceDifference = {
-    id: policy.id,
-    holder: { kind: 'this-release' },
-    from: { port: 9 },
-    to: { port: 8545 },
-    replicas: 'stay',
-    changedBy: [],
-    owners: [],
-    way: { kind: 'in-place' },
-    volumes: 'same',
-    ...change,
-  }
+  const difference = resourceDifference({ id: policy.id, from: { port: 9 }, to: { port: 8545 }, ...change })
   let isRollingBack = false
   const observe = target.observe.bind(target)
   target.observe = async (options) => {

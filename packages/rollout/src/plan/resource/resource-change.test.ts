@@ -2,6 +2,7 @@ import type { ResourceDifference } from '@windlass/target/difference'
 import { type Observation, withCondition } from '@windlass/target/observation'
 import type { Rendered, Workload } from '@windlass/target/resource'
 import { describe, expect, test } from 'vitest'
+import { resourceDifference } from '../../../testing/resource-difference.ts'
 import { refuseObstacles } from '../plan.ts'
 import type { PlanReleaseOptions } from '../plan-context.ts'
 import { planRelease } from '../release/plan-release.ts'
@@ -21,20 +22,11 @@ function seen(digest: string, difference: Partial<ResourceDifference>): Observat
   const replicas = [0, 1, 2].map((ordinal) => ({
     ...{ ordinal, name: `node-${ordinal}`, digest, readiness: ready, restarts: 0, addresses: {} },
   }))
-  const holder = { kind: 'this-release' } as const
-  const plain = {
-    holder,
-    replicas: 'stay',
-    changedBy: [],
-    owners: [],
-    way: { kind: 'in-place' },
-    volumes: 'same',
-  } as const
   return {
     atMs: 0,
     warnings: [],
     resources: [{ id, component: 'node', digest, readiness: ready, replicas }],
-    differences: [{ id, from: { level: 1 }, to: { level: 2 }, ...plain, ...difference }],
+    differences: [resourceDifference({ id, from: { level: 1 }, to: { level: 2 }, ...difference })],
   }
 }
 

@@ -1,6 +1,7 @@
 import { withCondition } from '@windlass/target/observation'
 import type { Resource } from '@windlass/target/resource'
 import { expect, test } from 'vitest'
+import { resourceDifference } from '../../../testing/resource-difference.ts'
 import type { PlanReleaseOptions } from '../plan-context.ts'
 import { planRelease } from '../release/plan-release.ts'
 
@@ -36,10 +37,7 @@ test.each([
   'a plan says whether whenScaled: %s deletes volumes on the way from 2 to %s replicas',
   (whenScaled, replicas, text) => {
     const spec = { replicas, volumeClaimTemplates: [{}], persistentVolumeClaimRetentionPolicy: { whenScaled } }
-    const difference = {
-      ...{ id: idOf('db'), holder: { kind: 'this-release' }, from: { spec: { ...spec, replicas: 2 } }, to: { spec } },
-      ...{ replicas: 'stay', changedBy: [], owners: [], way: { kind: 'in-place' }, volumes: 'same' },
-    }
+    const difference = resourceDifference({ id: idOf('db'), from: { spec: { ...spec, replicas: 2 } }, to: { spec } })
     const change = (set: Resource) => ({ before: [set], after: [set], differences: [difference] })
     const said = expect.stringMatching(text)
     expect(planned(change(userManifest('db')))).toEqual({ warned: '', refused: said })
