@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest'
 import { Place } from '../../support/harness/place.ts'
 
-async function failureOf(program: string, readySeconds: number): Promise<string> {
+/** The limit must expire, but only after a busy machine has started the program three times. */
+const readySeconds = 20
+
+async function failureOf(program: string): Promise<string> {
   await using place = await Place.make()
   const api = {
     kind: 'service',
@@ -20,7 +23,7 @@ test('a program that has crashed twice and is starting again is not called slow'
     fs.appendFileSync(file, '.')
     if (fs.statSync(file).size < 3) throw new Error('schema ' + 'is locked')
     setInterval(() => {}, 1000)`
-  const text = await failureOf(program, 10)
+  const text = await failureOf(program)
   expect(text).toMatch(/after 2 restarts.*exited with code 1.*schema is locked/s)
   expect(text).not.toContain('only slow')
 })
@@ -28,6 +31,5 @@ test('a program that has crashed twice and is starting again is not called slow'
 test('a refused probe names the host that it sent', async () => {
   const program = `http.createServer((request, response) => response.writeHead(400).end('got ' + request.headers.host))
     .listen(process.env.WINDLASS_HTTP_PORT, '127.0.0.1')`
-  // The limit must expire, but only after a busy machine has started the program.
-  expect(await failureOf(program, 20)).toMatch(/answers 400 to the host (\S+), which it must accept: got \1/)
+  expect(await failureOf(program)).toMatch(/answers 400 to the host (\S+), which it must accept: got \1/)
 })
