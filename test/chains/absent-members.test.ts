@@ -4,7 +4,6 @@ import { bytesToHex } from 'viem'
 import { expect, test } from 'vitest'
 import { cliqueGenesis, cliqueSigners } from '../../packages/chain/testing/clique-chain.ts'
 import { outcomeOf } from '../support/chains/other-chains.ts'
-import { processesIn } from '../support/harness/home-processes.ts'
 import { Place } from '../support/harness/place.ts'
 
 const patiently = { timeout: 120_000, interval: 1_000 }
@@ -34,13 +33,6 @@ async function startPair(first: Place, second: Place, count: number): Promise<vo
   writeMember(first, { count, index: 0, peer: second })
   writeMember(second, { count, index: 1, peer: first })
   await Promise.all([first.done(up), second.done(up)])
-}
-
-async function cutPower(...places: readonly Place[]): Promise<void> {
-  for (const place of places) {
-    for (const pid of processesIn(place.directory)) process.kill(pid, 'SIGKILL')
-    await place.expectNothingLeft()
-  }
 }
 
 test.concurrent('a signer whose data has vanished waits for its chain', async ({ expect }) => {
@@ -96,7 +88,7 @@ test.concurrent('a withdrawn vote is announced, and the first member after a pow
   await first.done(['set', 'config', 'node', `${vote}=false`, '--write', 'windlass.yaml', '--observe', '1'])
   expect((await outcomeOf(first, ['rollback', '--dry-run']))[1]).toContain(`${vote}=true`)
 
-  await cutPower(first, second)
+  await Promise.all([first.cutPower(), second.cutPower()])
   const [, text] = await outcomeOf(first, up)
   expect(text).toContain('nothing to roll back')
   expect(text).toContain('--accept-stalled-network')
@@ -109,7 +101,7 @@ test.concurrent('the first member after a power cut returns by the advice, altho
   await using second = await Place.make()
   await startPair(first, second, 2)
   await first.done(['set', 'config', 'node', 'targetGasLimit=40000000', '--observe', '1'])
-  await cutPower(first, second)
+  await Promise.all([first.cutPower(), second.cutPower()])
 
   const [, text] = await outcomeOf(first, up)
   const [, flag = '', command = ''] =

@@ -3,7 +3,6 @@ import { generatedInputs, testSeed } from '@windlass/interfaces/testing/generate
 import fc from 'fast-check'
 import { expect, onTestFailed, test } from 'vitest'
 import { type Forks, type Member, patiently, signers, startConsortium } from '../support/chains/consortium.ts'
-import { processesIn } from '../support/harness/home-processes.ts'
 
 /*
  * An operator makes random moves on a chain with one signer and one follower, with the real command and real nodes, and
@@ -189,9 +188,7 @@ class Operator {
   }
 
   async #cutPower(): Promise<void> {
-    const { place } = this.#signer
-    for (const pid of processesIn(place.directory)) process.kill(pid, 'SIGKILL')
-    await place.expectNothingLeft()
+    await this.#signer.place.cutPower()
     const { text } = await this.#signer.run('up', '--detach')
     if (text.includes('correct the cause, then run')) await this.#signer.run('up', '--detach')
   }

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { openLocal } from '../../packages/windlass/src/target/open-local.ts'
 import { CosmosNetwork, minidWith, versions } from '../support/chains/cosmos-network.ts'
 import { healthText, outcomeOf } from '../support/chains/other-chains.ts'
-import { processesIn, replicaProcesses, supervisorProcess } from '../support/harness/home-processes.ts'
+import { replicaProcesses, supervisorProcess } from '../support/harness/home-processes.ts'
 import { messageReceiver } from '../support/harness/message-receiver.ts'
 import { needsProgram } from '../support/harness/needs-program.ts'
 import { Place } from '../support/harness/place.ts'
@@ -12,10 +12,10 @@ const patiently = { timeout: 240_000, interval: 1_000 }
 const environments = { local: { target: 'local', timeouts: { observeSeconds: 1 } } }
 
 /** Kills every process of a place, and starts its supervisor as a boot does. */
-async function reboot({ directory, home }: Place, signal: AbortSignal): Promise<void> {
+async function reboot(place: Place, signal: AbortSignal): Promise<void> {
+  const { directory, home } = place
   await using target = openLocal({ home, directory, environment: process.env })
-  const killAll = () => processesIn(directory).map((pid) => process.kill(pid, 'SIGKILL'))
-  await expect.poll(killAll).toEqual([])
+  await place.cutPower()
   await target.supervise({ signal })
 }
 

@@ -2,13 +2,11 @@ import { cpSync, existsSync, rmSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { type Home, homeAt } from '../../packages/local/src/files/home.ts'
+import { homeAt } from '../../packages/local/src/files/home.ts'
 import { startSupervisor } from '../../packages/local/src/launch/start-supervisor.ts'
 import { killGroup } from '../../packages/local/src/processes/process-identity.ts'
-import { findStrays } from '../../packages/local/src/processes/stray-processes.ts'
 import { readSetStatus } from '../../packages/local/src/state/set-status.ts'
 import { isHeldByVoteGuard } from '../../packages/local/src/state/stops.ts'
-import { presentSupervisor } from '../../packages/local/src/state/supervisor-claim.ts'
 import { CosmosNetwork } from '../support/chains/cosmos-network.ts'
 import { outcomeOf } from '../support/chains/other-chains.ts'
 import { messageReceiver } from '../support/harness/message-receiver.ts'
@@ -19,12 +17,6 @@ const refusal = [1, expect.stringContaining('has just signed with')]
 
 function copyHome(network: CosmosNetwork, place: Place, name: string, replica = name): void {
   cpSync(join(network.homes, name), join(place.home, 'data', replica), { recursive: true })
-}
-
-function cutPower(home: Home): void {
-  const supervisor = presentSupervisor(home)
-  if (supervisor) killGroup(supervisor.process)
-  for (const program of findStrays(home, new Set())) killGroup(program)
 }
 
 /** Kills the process of a replica, and waits until its supervisor has started another. */
@@ -94,7 +86,7 @@ test('a late witness stops a started node, and stop works for a hold and after d
   await place.done(['up', '--detach'])
   const home = homeAt(place.home)
   const replica = () => readSetStatus(home, 'processes/validator')?.replicas[0]
-  cutPower(home)
+  await place.cutPower()
   {
     await using _ = await network.startSpare()
     place.write('home/data/validator-0/loading', '')
@@ -194,7 +186,7 @@ test('validators with a Windlass each go down and return together', { timeout: 9
 
   const lastVote = (place: Place) =>
     Number(JSON.parse(place.read('home/data/node-0/data/priv_validator_state.json')).height)
-  for (const { place } of operators) cutPower(homeAt(place.home))
+  await Promise.all(operators.map(({ place }) => place.cutPower()))
   const height = lastVote(large)
   for (const { place } of operators) startSupervisor(homeAt(place.home), { PATH: process.env['PATH'] ?? '' })
   for (const { place } of operators) await expect.poll(() => lastVote(place)).toBeGreaterThan(height + 2)
@@ -242,11 +234,11 @@ test('no start doubles the votes of a spare', { timeout: 900_000 }, async (conte
 
   const home = homeAt(place.home)
   const boot = () => startSupervisor(home, { PATH: process.env['PATH'] ?? '' })
-  cutPower(home)
+  await place.cutPower()
   await untilVoting(false)
   boot()
   await untilVoting(true)
-  cutPower(home)
+  await place.cutPower()
   await untilVoting(false)
   await using _ = await network.startSpare()
   boot()

@@ -41,7 +41,7 @@ describe('after kill -9 at any point, no block is lost and the next command work
   })
 
   test('everything', async () => {
-    await stack.killProcesses(stack.processes())
+    await stack.place.cutPower()
     expect(await stack.health()).toMatchObject({ state: 'unhealthy', reasons: reasonsWith(/0 of 3 replicas serve/) })
     await stack.place.done(['deploy', stack.file])
     await stack.expectOneRelease()

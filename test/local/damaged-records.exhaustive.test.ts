@@ -2,11 +2,9 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { expect, test } from 'vitest'
-import { type Home, homeAt } from '../../packages/local/src/files/home.ts'
+import { homeAt } from '../../packages/local/src/files/home.ts'
 import { recordFiles } from '../../packages/local/src/files/record-file.ts'
 import { startSupervisor } from '../../packages/local/src/launch/start-supervisor.ts'
-import { readSetStatuses } from '../../packages/local/src/state/set-status.ts'
-import { presentSupervisor } from '../../packages/local/src/state/supervisor-claim.ts'
 import { storedRecords } from '../../packages/target/src/records/stored-record.ts'
 import { Place } from '../support/harness/place.ts'
 
@@ -81,12 +79,6 @@ function filesOf(place: Place, pattern: string): readonly string[] {
   return present.length > 0 ? present : [join(place.home, pattern.replaceAll('*', 'other'))]
 }
 
-/** Leaves a home as a power loss does. */
-function killEverything(home: Home) {
-  const replicas = readSetStatuses(home).flatMap((status) => status.replicas)
-  for (const one of [presentSupervisor(home), ...replicas]) if (one?.process) process.kill(one.process.pid, 'SIGKILL')
-}
-
 const rows = [...Map.groupBy(records, ({ group }) => group)].flatMap(([group, members]) =>
   Object.entries(damages).map(([damage, apply]) => ({ group, members, damage, apply })),
 )
@@ -94,8 +86,8 @@ const rows = [...Map.groupBy(records, ({ group }) => group)].flatMap(([group, me
 test.for(rows)('with $group $damage, the stack can still be run', async ({ members, apply }) => {
   await using place = await Place.make()
   const { describe, api, payer } = await startStack(place)
-  killEverything(homeAt(place.home))
-  await expect.poll(api).toBe('down')
+  await place.cutPower()
+  expect(await api()).toBe('down')
 
   const reported: string[] = []
   using madeUp = new DisposableStack()
@@ -194,8 +186,8 @@ test.for(Object.entries(damages))(
         (response) => response.json(),
         () => 'down',
       )
-    killEverything(homeAt(place.home))
-    await expect.poll(config).toBe('down')
+    await place.cutPower()
+    expect(await config()).toBe('down')
     for (const path of globSync(join(place.home, '{config,desired}/*'))) {
       const text = apply(readFileSync(path, 'utf8'))
       if (text === undefined) rmSync(path)

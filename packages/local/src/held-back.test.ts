@@ -2,14 +2,14 @@ import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:f
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { fixtureResource } from '../testing/fixture-resource.ts'
-import { type LocalPlace, makeLocalPlace, processesOf, untilTrue } from '../testing/local-place.ts'
+import { killProcesses } from '../testing/kill-processes.ts'
+import { type LocalPlace, makeLocalPlace, processesOf } from '../testing/local-place.ts'
 
 const { signal } = new AbortController()
 
 async function reboot({ target, home, killSupervisor }: LocalPlace, meanwhile: () => void = () => undefined) {
   await killSupervisor()
-  for (const pid of processesOf(home)) process.kill(pid, 'SIGKILL')
-  await untilTrue(() => processesOf(home).length === 0)
+  await killProcesses(processesOf(home))
   meanwhile()
   await target.supervise({ signal })
 }

@@ -6,6 +6,7 @@ import { digestOf } from '@windlass/target/canonical-json'
 import { type ProcessSet, processSetSchema } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
 import { describe, expect, test } from 'vitest'
+import { killProcesses } from '../testing/kill-processes.ts'
 import { type LocalPlace, makeLocalPlace, processesOf } from '../testing/local-place.ts'
 import { pruneCode } from './code/code-store.ts'
 import { unverifiedFiles } from './in-place/unverified-files.ts'
@@ -375,7 +376,7 @@ describe('after a rollback', () => {
     await using project = await rolledBack({})
     await project.killSupervisor()
     await project.obey("fs.writeFileSync('state.json', 'late')")
-    for (const pid of processesOf(project.home)) process.kill(pid, 'SIGKILL')
+    await killProcesses(processesOf(project.home))
     await project.target.supervise({ signal: project.suite.signal() })
     await expect.poll(() => project.obey("fs.readFileSync('state.json')").catch(String)).toBe('late')
     expect(project.read('state.json')).toBe('late')

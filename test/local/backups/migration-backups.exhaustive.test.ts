@@ -2,7 +2,6 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, type TestContext, test } from 'vitest'
 import { backupIn, listBackups, outputOf, requirePrograms } from '../../support/harness/backed-up-place.ts'
-import { replicaProcesses, supervisorProcess } from '../../support/harness/home-processes.ts'
 import { Place } from '../../support/harness/place.ts'
 import { programProject, serverAnswering } from '../../support/harness/program-project.ts'
 
@@ -49,17 +48,12 @@ function shop(place: Place, context: TestContext) {
       expect(await windlass(line)).toMatch(new RegExp(`^${exitCode} `))
       return place.read('marks/log').trim()
     },
-    async cutPower(): Promise<void> {
-      for (const pid of [supervisorProcess(place.home), ...Object.values(replicaProcesses(place.home))])
-        process.kill(Number(pid), 'SIGKILL')
-      await place.expectNothingLeft()
-    },
   }
 }
 
 test('a database that does not run is started and dumped before a migration, and only before one', async (context) => {
   await using place = await Place.make()
-  const { describe, effectsOf, windlass, cutPower, get } = shop(place, context)
+  const { describe, effectsOf, windlass, get } = shop(place, context)
   describe({ files: ['.'], migrates: true })
   expect(await windlass('plan')).toContain('If migrate fails, it is started 3 more times')
   expect(await effectsOf('up --detach')).toBe('job')
@@ -72,7 +66,7 @@ test('a database that does not run is started and dumped before a migration, and
   expect(await effectsOf('up --detach')).toBe('dump job')
   expect(place.read(rows)).toBe('first second ')
 
-  await cutPower()
+  await place.cutPower()
   place.write('api/migrations/3.sql', 'third ')
   place.write('marks/full', '')
   expect(await windlass('up --detach')).toMatch(/^1 .*Nothing was changed: db could not be backed up.*--no-backup/s)
@@ -81,7 +75,7 @@ test('a database that does not run is started and dumped before a migration, and
   expect(await windlass('up --detach')).toMatch(/^3 .*Nothing was migrated: db could not be backed up.*--no-backup/s)
   expect([place.read(rows), await get()]).toEqual(['first second ', '1'])
 
-  await cutPower()
+  await place.cutPower()
   rmSync(join(place.directory, 'marks/full'))
   expect(await effectsOf('up --detach')).toBe('dump job')
   await outputOf(place, ['rollback', '--restore', '--yes'])
@@ -105,14 +99,14 @@ test('a retry after `down` keeps the backup from before the migration', async (c
 
 test('the last release serves after a power cut, although an edit fails in its build or at its start', async (context) => {
   await using place = await Place.make()
-  const { describe, effectsOf, windlass, cutPower, get } = shop(place, context)
+  const { describe, effectsOf, windlass, get } = shop(place, context)
   describe(undefined, { prepare: [['node', '--check', 'main.js']] })
   await effectsOf('up --detach')
-  await cutPower()
+  await place.cutPower()
   place.write('api/main.js', 'a typo')
   await effectsOf('up --detach', 1)
   expect(await get()).toBe('1')
-  await cutPower()
+  await place.cutPower()
   place.write('api/main.js', 'process.exit(1)')
   expect(await windlass('up --detach')).toMatch(/^3 .*starting release 1 again/s)
   expect(await get()).toBe('1')
@@ -120,7 +114,7 @@ test('the last release serves after a power cut, although an edit fails in its b
 
 test('after a power cut during a migration, only `deploy` starts it again, and takes no second backup', async (context) => {
   await using place = await Place.make()
-  const { describe, effectsOf, windlass, cutPower, get } = shop(place, context)
+  const { describe, effectsOf, windlass, get } = shop(place, context)
   describe({ rerunOn: ['migrate.sh'] })
   await effectsOf('up --detach')
   const hangs = join(place.directory, 'marks/hangs')
@@ -130,7 +124,7 @@ test('after a power cut during a migration, only `deploy` starts it again, and t
   await expect.poll(() => place.read('marks/log')).toBe('job dump job ')
   process.kill(deploy.pid, 'SIGKILL')
   await deploy.ended
-  await cutPower()
+  await place.cutPower()
   rmSync(hangs)
   for (const _ of ['starts what ran', 'finds it running'])
     expect(await windlass('up --detach')).toMatch(/^1 .*migrate of release 2 was interrupted.*windlass deploy/s)
@@ -147,17 +141,17 @@ test.for([false, true])(
   'after a power cut, `up` deploys no files that were rolled back, but their correction (signs: %s)',
   async (signs, context) => {
     await using place = await Place.make()
-    const { describe, effectsOf, windlass, cutPower, get } = shop(place, context)
+    const { describe, effectsOf, windlass, get } = shop(place, context)
     describe({ rerunOn: ['migrate.sh'] }, { signs })
     await effectsOf('up --detach')
     place.write('api/main.js', serverAnswering('2'))
     await effectsOf('deploy')
     await effectsOf('rollback')
-    await cutPower()
+    await place.cutPower()
     expect(await windlass('up --detach')).toMatch(/^1 .*those of release 2, which was rolled back/s)
     expect(await get()).toBe('1')
     expect(await windlass('history')).toContain('start after a power cut')
-    await cutPower()
+    await place.cutPower()
     place.write('api/main.js', serverAnswering('3'))
     await effectsOf('up --detach')
     expect(await get()).toBe('3')
@@ -166,14 +160,14 @@ test.for([false, true])(
 
 test('after a power cut, `up` does not repeat a migration that has failed, also after another edit', async (context) => {
   await using place = await Place.make()
-  const { describe, effectsOf, windlass, cutPower, get } = shop(place, context)
+  const { describe, effectsOf, windlass, get } = shop(place, context)
   describe({ rerunOn: ['migrate.sh'] })
   await effectsOf('up --detach')
   place.write('api/migrate.sh', `${place.read('api/migrate.sh')}; exit 1`)
   await effectsOf('deploy', 3)
   const runs = place.read('marks/log')
   place.write('api/main.js', serverAnswering('2'))
-  await cutPower()
+  await place.cutPower()
   expect(await windlass('up --detach')).toMatch(/^1 .*migrate has failed in release 2/s)
   expect([await get(), place.read('marks/log')]).toEqual(['1', runs])
 })

@@ -45,9 +45,7 @@ test('after a power loss, a service starts only when what it needs is ready', as
     api: { kind: 'service', run: [process.execPath, '-e', call], needs: ['db'] },
   })
   await place.done(['up', '--detach'])
-  for (const pid of [supervisorProcess(place.home), ...Object.values(replicaProcesses(place.home))])
-    process.kill(Number(pid), 'SIGKILL')
-  await place.expectNothingLeft()
+  await place.cutPower()
   expect((await place.run(['diagnose'])).stdout).toContain('as at a reboot')
   await place.done(['up', '--detach'])
   expect(existsSync(inPlace('early.log'))).toBe(false)

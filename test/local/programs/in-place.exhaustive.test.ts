@@ -1,6 +1,5 @@
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { replicaProcesses, supervisorProcess } from '../../support/harness/home-processes.ts'
 import { Place } from '../../support/harness/place.ts'
 import { programProject, serverAnswering } from '../../support/harness/program-project.ts'
 
@@ -74,9 +73,7 @@ test('commands name the edits that they leave undeployed', async () => {
   await windlass('stop api')
   place.write('api/main.js', serverAnswering('2'))
   expect(await windlass('start api')).toMatch(/^0 .*Not deployed: api\/main.js/s)
-  for (const pid of [supervisorProcess(place.home), ...Object.values(replicaProcesses(place.home))])
-    process.kill(Number(pid), 'SIGKILL')
-  await place.expectNothingLeft()
+  await place.cutPower()
   expect(await windlass('start')).toMatch(/^1 .*whole stack is down.* up/s)
 })
 

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
 import { generatedInputs, testSeed } from '../../../packages/interfaces/testing/generated-inputs.ts'
-import { processesIn, supervisorProcess } from '../../support/harness/home-processes.ts'
+import { processesIn } from '../../support/harness/home-processes.ts'
 import { Place } from '../../support/harness/place.ts'
 
 /** Appends to one file, replaces another by a rename, and creates new ones. A script starts it, without `exec`. */
@@ -68,9 +68,7 @@ class Project {
         for (const pid of this.#processesOf('server.js')) process.kill(pid, 'SIGKILL')
         return
       case 'power loss':
-        process.kill(supervisorProcess(place.home) ?? Number.NaN, 'SIGKILL')
-        for (const pid of processesIn(place.directory)) killIfThere(pid)
-        await place.expectNothingLeft()
+        await place.cutPower()
         return this.#deploy(this.#source, this.#isBroken)
       case 'down':
         await place.done(['down', '--yes'])
@@ -138,14 +136,6 @@ class Project {
     return processesIn(this.#place.directory).filter((pid) =>
       readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes(file),
     )
-  }
-}
-
-function killIfThere(pid: number): void {
-  try {
-    process.kill(pid, 'SIGKILL')
-  } catch {
-    // It ended with its parent.
   }
 }
 

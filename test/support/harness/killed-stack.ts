@@ -1,6 +1,6 @@
 import type { ReleaseHealth } from '@windlass/rollout/health'
 import { expect, vi } from 'vitest'
-import { identifyProcess } from '../../../packages/local/src/processes/process-identity.ts'
+import { killProcesses } from '../../../packages/local/testing/kill-processes.ts'
 import { blockAt, type KnownBlock, settledBlock } from '../chains/chain.ts'
 import { processesIn, replicaProcesses, supervisorProcess } from './home-processes.ts'
 import { type Overrides, Place } from './place.ts'
@@ -36,16 +36,9 @@ export class KilledStack implements AsyncDisposable {
     this.#known = await settledBlock(this.place.node(0))
   }
 
-  /** Ids of all recorded processes: the supervisor and the replicas. */
-  processes(): readonly number[] {
-    return [supervisorProcess(this.place.home) ?? 0, ...Object.values(replicaProcesses(this.place.home))]
-  }
-
-  /** Kills processes and waits until they have ended, which on a busy machine takes longer than a `health`. */
+  /** Kills processes that must be running, and waits until they have ended. */
   async killProcesses(pids: readonly (number | undefined)[]): Promise<void> {
-    const killed = pids.map((pid) => pid ?? expect.unreachable('The process does not run.'))
-    for (const pid of killed) process.kill(pid, 'SIGKILL')
-    await expect.poll(() => killed.filter(identifyProcess), { interval: 5 }).toEqual([])
+    await killProcesses(pids.map((pid) => pid ?? expect.unreachable('The process does not run.')))
   }
 
   /** Runs a command and kills it as soon as it reports `event`. */
@@ -80,7 +73,8 @@ export class KilledStack implements AsyncDisposable {
       },
       { timeout: 120_000 },
     )
-    expect(processesIn(this.place.directory).toSorted()).toEqual([...this.processes()].toSorted())
+    const recorded = [supervisorProcess(this.place.home), ...Object.values(replicaProcesses(this.place.home))]
+    expect(processesIn(this.place.directory).toSorted()).toEqual(recorded.toSorted())
     const known = this.#known
     if (known === undefined) throw new Error('rememberBlock was not called')
     for (const ordinal of [0, 1, 2]) expect(await blockAt(this.place.node(ordinal), known.number)).toEqual(known)

@@ -13,8 +13,9 @@ import { dirname, join, resolve } from 'node:path'
 import { createPublicClient, http, type PublicClient } from 'viem'
 import { expect, vi } from 'vitest'
 import { freePortRange, range, takenPorts } from '../../../packages/interfaces/testing/free-ports.ts'
+import { killProcesses } from '../../../packages/local/testing/kill-processes.ts'
 import { keepLogs } from './evidence.ts'
-import { processesIn } from './home-processes.ts'
+import { processesIn, supervisorProcess } from './home-processes.ts'
 import { runCommand } from './run-command.ts'
 import { type CommandEnd, type CommandOptions, RunningCommand, type Surroundings } from './running-command.ts'
 
@@ -102,6 +103,16 @@ export class Place implements AsyncDisposable {
   node(ordinal: number): PublicClient {
     const url = `http://127.0.0.1:${this.ports.rpc + 10 * ordinal}`
     return createPublicClient({ transport: http(url, { retryCount: 0, timeout: 5_000 }), cacheTime: 0 })
+  }
+
+  /** Kills every process of this place as a power loss does, and waits until all have ended. */
+  async cutPower(): Promise<void> {
+    const supervisor = supervisorProcess(this.home)
+    // A process may start another before the signal reaches it.
+    for (let pids = processesIn(this.directory); pids.length > 0; pids = processesIn(this.directory)) {
+      // The supervisor dies first, so that it cannot record the end of a program.
+      await killProcesses(pids.toSorted((a, b) => Number(b === supervisor) - Number(a === supervisor)))
+    }
   }
 
   /** Expects that no process of this place runs and that all its ports are free. */
