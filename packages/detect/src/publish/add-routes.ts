@@ -63,7 +63,7 @@ export function addRoutes(options: AddRoutesOptions): void {
   if (!answersRequests) return
   const { model, scorer } = detector
   const { anomalies } = scorer
-  addPredictRoutes(app, model, predictions)
+  addPredictRoutes(app, model, { predictions, now })
   addAnomalyRoutes(app, { anomalies, labels, find }, config.monitors?.map(({ name }) => name) ?? [])
   addUndoneBlocksRoute(app, scorer.droppedBlocks)
   addModelRoutes(app, model, { settings: config, now })

@@ -31,7 +31,7 @@ const shortFields: ReadonlySet<string> = new Set([
  *
  * @throws CodedError `DETECT_BAD_REQUEST`
  */
-export function parsePredictRequest(json: unknown, place?: string): PredictRequest {
+export function parsePredictRequest(json: unknown, nowMs: number, place?: string): PredictRequest {
   const fields = typeof json === 'object' && json !== null ? (json as Fields) : {}
   const { hash } = fields
   const isUnsigned = hash === undefined && 'from' in fields
@@ -46,10 +46,10 @@ export function parsePredictRequest(json: unknown, place?: string): PredictReque
   const allowed = isUnsigned ? unsignedFields : shortFields
   const unknown = isUnsigned || isShort ? Object.keys(fields).filter((name) => !allowed.has(name)) : []
   let completed = json
-  if (unknown.length === 0 && isUnsigned) completed = completeUnsigned(fields)
-  if (unknown.length === 0 && isShort) completed = completeShort(fields)
+  if (unknown.length === 0 && isUnsigned) completed = completeUnsigned(fields, nowMs)
+  if (unknown.length === 0 && isShort) completed = completeShort(fields, nowMs)
 
-  const read = readTransaction(completed, { what: 'the request', seenAtSeconds: Date.now() / 1000 })
+  const read = readTransaction(completed, { what: 'the request', seenAtSeconds: nowMs / 1000 })
   if (read.kind === 'transaction') {
     const { transaction } = read
     return { transaction, hash: isShort && transaction.hash === noHash ? hash : transaction.hash }
@@ -60,12 +60,12 @@ export function parsePredictRequest(json: unknown, place?: string): PredictReque
   throw badRequest(place === undefined ? problem : `${place}: ${problem}`)
 }
 
-function completeUnsigned({ data, gasLimit, ...fields }: Fields): Fields {
+function completeUnsigned({ data, gasLimit, ...fields }: Fields, nowMs: number): Fields {
   const { input = data, gas = gasLimit ?? 0, maxFeePerGas, gasPrice = maxFeePerGas } = fields
   return {
     hash: noHash,
     blockNumber: null,
-    timestamp: Math.floor(Date.now() / 1000),
+    timestamp: Math.floor(nowMs / 1000),
     value: input === undefined ? undefined : 0,
     ...fields,
     input: input ?? '0x',
@@ -75,7 +75,10 @@ function completeUnsigned({ data, gasLimit, ...fields }: Fields): Fields {
   }
 }
 
-function completeShort({ from_address: sender, to_address: recipient = unknownParties.to, ...fields }: Fields): Fields {
+function completeShort(
+  { from_address: sender, to_address: recipient = unknownParties.to, ...fields }: Fields,
+  nowMs: number,
+): Fields {
   const { hash, from = sender, to = recipient, blockNumber = null, timestamp } = fields
   return {
     ...fields,
@@ -84,7 +87,7 @@ function completeShort({ from_address: sender, to_address: recipient = unknownPa
     // Without a sender, `null` means an unknown recipient, and not the creation of a contract.
     to: from ? to : (to ?? unknownParties.to),
     blockNumber,
-    timestamp: timestamp ?? Math.floor(Date.now() / 1000),
+    timestamp: timestamp ?? Math.floor(nowMs / 1000),
   }
 }
 

@@ -14,8 +14,13 @@ const batchRequestSchema = z.object({ transactions: z.array(requestSchema).min(1
 const batchSchema = z.object({ transactions: z.array(z.unknown()).min(1).max(1000) })
 export const predictBatchResponseSchema = z.object({ predictions: z.array(predictionSchema) })
 
+interface PredictRoutesOptions {
+  readonly predictions: PredictionCache
+  readonly now: () => number
+}
+
 /** Adds the routes that score transactions in a request. These are not added to the anomalies. */
-export function addPredictRoutes(app: ServerApp, model: ActiveModel, predictions: PredictionCache): void {
+export function addPredictRoutes(app: ServerApp, model: ActiveModel, { predictions, now }: PredictRoutesOptions): void {
   const answer = async (requests: readonly PredictRequest[]) => {
     const transactions = requests.map(({ transaction }) => transaction)
     return (await predictions.predict(model.ready(), transactions)).map((prediction, index) => {
@@ -33,10 +38,10 @@ export function addPredictRoutes(app: ServerApp, model: ActiveModel, predictions
   })
   app.register(async (scope) => {
     readLargeNumbersExactly(scope)
-    scope.post('/api/v1/predict', one, async ({ body }) => (await answer([parsePredictRequest(body)]))[0])
+    scope.post('/api/v1/predict', one, async ({ body }) => (await answer([parsePredictRequest(body, now())]))[0])
     scope.post('/api/v1/predict/batch', batch, async ({ body }) => {
       const { transactions } = parseRequest(batchSchema, body)
-      const requests = transactions.map((json, index) => parsePredictRequest(json, `transactions.${index}`))
+      const requests = transactions.map((json, index) => parsePredictRequest(json, now(), `transactions.${index}`))
       return { predictions: await answer(requests) }
     })
   })
