@@ -3,13 +3,14 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { fixtureResource } from '../testing/fixture-resource.ts'
 import { killProcesses } from '../testing/kill-processes.ts'
-import { type LocalPlace, makeLocalPlace, processesOf } from '../testing/local-place.ts'
+import { type LocalPlace, makeLocalPlace, processesOf, untilTrue } from '../testing/local-place.ts'
 
 const { signal } = new AbortController()
 
 async function reboot({ target, home, killSupervisor }: LocalPlace, meanwhile: () => void = () => undefined) {
   await killSupervisor()
   await killProcesses(processesOf(home))
+  await untilTrue(() => processesOf(home).length === 0)
   meanwhile()
   await target.supervise({ signal })
 }

@@ -2,7 +2,7 @@ import type { ReleaseHealth } from '@windlass/rollout/health'
 import { expect, vi } from 'vitest'
 import { killProcesses } from '../../../packages/local/testing/kill-processes.ts'
 import { blockAt, type KnownBlock, settledBlock } from '../chains/chain.ts'
-import { processesIn, replicaProcesses, supervisorProcess } from './home-processes.ts'
+import { isAlive, processesIn, replicaProcesses, supervisorProcess } from './home-processes.ts'
 import { type Overrides, Place } from './place.ts'
 
 /** A running stack, whose processes and commands a test kills. */
@@ -38,7 +38,10 @@ export class KilledStack implements AsyncDisposable {
 
   /** Kills processes that must be running, and waits until they have ended. */
   async killProcesses(pids: readonly (number | undefined)[]): Promise<void> {
-    await killProcesses(pids.map((pid) => pid ?? expect.unreachable('The process does not run.')))
+    const running = pids.map((pid) =>
+      pid !== undefined && isAlive(pid) ? pid : expect.unreachable('The process does not run.'),
+    )
+    await killProcesses(running)
   }
 
   /** Runs a command and kills it as soon as it reports `event`. */
