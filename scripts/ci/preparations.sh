@@ -63,6 +63,9 @@ prepare_databases() {
 # The stored data of 0.6.0 has the files of this major version.
 prepare_postgres() { ls /usr/lib/postgresql/15/bin/postgres || apt-get install -y -qq --no-install-recommends postgresql-15 >/dev/null; }
 
+# That of 0.7.0 has a cache.
+prepare_redis() { command -v redis-server || apt-get install -y -qq --no-install-recommends redis-server >/dev/null; }
+
 prepare_cases() { ls -d "$RPC_CONFORMANCE" "$STATE_TESTS"; }
 prepare_previous() { export PREVIOUS_RELEASE=$work/previous && script scripts/ci/build-previous.ts "$PREVIOUS_RELEASE"; }
 

@@ -17,6 +17,7 @@ export const preparationMinutes = {
   minid: 6,
   podman: 2,
   postgres: 0,
+  redis: 0,
   previous: 1,
   score: 0,
   services: 1,

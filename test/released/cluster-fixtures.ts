@@ -27,6 +27,7 @@ export const clusterFixtures: readonly ClusterFixture[] = [
   { commit: 'bf53fb6e', releases: 3, actions: 2, isWebStopped: true },
   { commit: '6358a677', releases: 3, actions: 2, isWebStopped: true },
   { commit: 'abbfc6c2', releases: 3, actions: 2, isWebStopped: true },
+  { commit: '384508e7', releases: 3, actions: 2, isWebStopped: true },
 ]
 
 interface StoredObject {

@@ -1,38 +1,24 @@
-import { execFileSync } from 'node:child_process'
 import { cpSync, globSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { createPublicClient, http, parseEther } from 'viem'
+import { http, parseEther } from 'viem'
 import { expect, onTestFinished, test } from 'vitest'
 import { parse } from 'yaml'
 import { runDetector } from '../../packages/detect/testing/running-detector.ts'
+import { replicaProcesses } from '../support/harness/home-processes.ts'
 import { messageReceiver } from '../support/harness/message-receiver.ts'
-import { ReleasedProject } from './released-project.ts'
-import { storedFile, storedReleases } from './stored-releases.ts'
+import { ask, askIngress, expectChainGoesOn } from './local-requests.ts'
+import { type ReleasedProject, unpack } from './released-project.ts'
+import { storedReleases } from './stored-releases.ts'
 
 /* The stored stacks have fixed ports, so these tests follow each other. Hashes are written as `start.*end`. */
 
 const webhookPort = 18_471
 const up = ['up', 'local.yaml', '--detach']
 
-function unpack(commit: string): ReleasedProject {
-  const project = new ReleasedProject()
-  execFileSync('tar', ['--no-same-owner', '-xf', storedFile(commit, 'local.tar.xz'), '-C', project.directory])
-  return project
-}
-
-async function ask(port: number, path = '/'): Promise<string> {
-  const reply = await fetch(`http://127.0.0.1:${port}${path}`, { headers: { connection: 'close' } })
-  return (await reply.text()).trim()
-}
-
-async function askIngress(path = '/'): Promise<string> {
-  return (await fetch(`http://localhost:8080${path}`, { headers: { connection: 'close' } })).text()
-}
-
-async function expectChainGoesOn(port: number, blockNumber: bigint, hash: RegExp): Promise<void> {
-  const node = createPublicClient({ transport: http(`http://127.0.0.1:${port}`), cacheTime: 0 })
-  expect((await node.getBlock({ blockNumber })).hash).toMatch(hash)
-  const height = await node.getBlockNumber()
-  await expect.poll(() => node.getBlockNumber()).toBeGreaterThan(height)
+/** Replaces the original folder in the stack file, and in the locations of release directories. */
+function replacePaths(project: ReleasedProject): void {
+  const locations = globSync(project.path('.windlass/programs/releases/*/*/location.json'))
+  for (const file of [project.path('local.yaml'), ...locations])
+    writeFileSync(file, readFileSync(file, 'utf8').replaceAll('/srv/released', project.directory))
 }
 
 /** Starts the stack, and expects its detector to use the stored model. */
@@ -59,6 +45,7 @@ async function expectSnapshotRestores(project: ReleasedProject, height: number):
 test('every stored release has a test here', () => {
   expect(storedReleases().toSorted()).toEqual([
     '0a25073f',
+    '384508e7',
     '43bd81d0',
     '452eac24',
     '51450a3d',
@@ -231,9 +218,7 @@ test('a0c2db26: builds, secrets, a lost setup, waiting matches and a dump surviv
 test('bf53fb6e: stops, open checks, an incident and builds outside the home survive a power cut and a move', async () => {
   using webhook = await messageReceiver('127.0.0.1', webhookPort)
   await using project = unpack('bf53fb6e')
-  const locations = globSync(project.path('.windlass/programs/releases/*/*/location.json'))
-  for (const file of [project.path('local.yaml'), ...locations])
-    writeFileSync(file, readFileSync(file, 'utf8').replaceAll('/srv/released', project.directory))
+  replacePaths(project)
   const outputOf = async (command: string) => (await project.run(command)).stdout.replaceAll(/\s+/g, ' ')
   expect(JSON.stringify(await project.expectHistory({ releases: 3, actions: 9 }))).toContain('no such page')
   expect(await outputOf('health')).toContain('store has the schema of release 1')
@@ -357,4 +342,37 @@ test('abbfc6c2: the detector has the limit that it has learned for a wallet, and
   const [, cold] = settings.ownAddresses
   await expect.poll(() => predict(cold.address, '3')).toContain('6 ETH to others within a day')
   expect(JSON.stringify(await detector.status())).toMatch(/hot wallet.*\b68000\b/)
+})
+
+test('384508e7: no finished job runs again, a deploy restarts nothing, and uploads and dumps are there', async () => {
+  await using project = unpack('384508e7')
+  replacePaths(project)
+  const read = (path: string) => readFileSync(project.path(`.windlass/data/${path}`), 'utf8')
+  const countedRuns = () => ['pay', 'pay-with-secret', 'seed'].map((job) => read(`${job}-0/runs`))
+  const migrations = () => project.done('exec', 'db', '--', 'psql', '-Atc', "select count(*) from runs where file = ''")
+  await project.expectHistory({ releases: 3, actions: 0 })
+
+  await project.done(...up)
+  const processes = replicaProcesses(project.path('.windlass'))
+  expect(Object.keys(processes)).toEqual(expect.arrayContaining(['node-0', 'validator-0', 'staker-0', 'db-0']))
+  await project.done('deploy', 'local.yaml')
+  expect(replicaProcesses(project.path('.windlass'))).toEqual(processes)
+  expect(countedRuns()).toEqual(['run\n', 'run\n', 'run\n'])
+  expect((await migrations()).trim()).toBe('2')
+  expect(await askIngress()).toBe('hello 2, ticket 10957675, first-word, public, uploads: photo')
+  expect(await askIngress('/api')).toBe('api 2: one two')
+  await expectChainGoesOn(8545, 5n, /^0x0f2754e1.*4e32a$/)
+
+  await project.done('exec', 'db', '--', 'psql', '-c', 'delete from items')
+  await project.done('restore', 'db', '--machine', 'released', '--yes')
+  expect(await askIngress('/api')).toBe('api 2: one two')
+})
+
+test('384508e7: a stack with `backup`, no watcher and an interrupted migration is rolled back and stopped', async () => {
+  await using project = unpack('384508e7', 'interrupted.tar.xz')
+  await project.expectHistory({ releases: 2, actions: 0 })
+  await project.done('rollback', '1', '--yes')
+  expect(await ask(8192)).toBe('store')
+  await project.done('stop', 'api', '--yes')
+  await project.done('down', '--yes')
 })

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import { mkdtempSync, realpathSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -6,6 +7,7 @@ import { keepLogs } from '../support/harness/evidence.ts'
 import { processesIn } from '../support/harness/home-processes.ts'
 import { runCommand } from '../support/harness/run-command.ts'
 import type { CommandEnd } from '../support/harness/running-command.ts'
+import { storedFile } from './stored-releases.ts'
 
 interface History {
   readonly releases: readonly { readonly number: number; readonly status: string; readonly unverified?: unknown }[]
@@ -57,4 +59,11 @@ export class ReleasedProject implements AsyncDisposable {
     keepLogs(this.directory, this.path('.windlass'))
     rmSync(this.directory, { recursive: true, force: true, maxRetries: 5 })
   }
+}
+
+/** Unpacks a project that a release has stored on one machine. */
+export function unpack(commit: string, archive = 'local.tar.xz'): ReleasedProject {
+  const project = new ReleasedProject()
+  execFileSync('tar', ['--no-same-owner', '-xf', storedFile(commit, archive), '-C', project.directory])
+  return project
 }
