@@ -69,7 +69,7 @@ const actElsewhere: readonly (readonly [RegExp, string])[] = [
   [/^loadTest/, '`load-test`'],
   [/^routes\.stripPrefix$/, 'a route with another path than /'],
   [/^checks|^testPod$/, 'test requests'],
-  [/^keepsFiles$/, 'the refusal of a deploy'],
+  [/^keepsFiles$/, 'the files that the supervisor carries'],
 ]
 
 /** These settings are rendered, but a container does not use the first two, and only a Clique chain uses the others. */

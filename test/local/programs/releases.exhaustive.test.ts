@@ -121,21 +121,21 @@ test('the first release directory is refused until the data of the program is sh
   expect(await get()).toBe('xxxxxx')
 })
 
-test('with `keepsFiles`, a deploy is refused until what the program has written is shared or dismissed', async () => {
+test('a path that becomes shared brings along what the program has written', async () => {
   await using place = await Place.make()
   const { describe, windlass, get } = programProject(place)
-  const setup = `for (const name of ['uploads', 'tmp', 'thumbnails']) fs.mkdirSync(name, { recursive: true })
-    for (const name of ['uploads/v', 'tmp/v', 'thumbnails/v', 'out.log.']) fs.writeFileSync(name + VERSION, 'x')`
+  const setup = `for (const name of ['uploads', 'thumbnails']) fs.mkdirSync(name, { recursive: true })
+    for (const name of ['uploads/v', 'thumbnails/v']) fs.writeFileSync(name + VERSION, 'x')`
   const write = (version: string) =>
     place.write('api/main.js', serverAnswering("fs.readdirSync('uploads').join()", setup.replace('VERSION', version)))
   write('1')
-  describe({ prepare: [], keepsFiles: true })
+  describe({ prepare: [] })
   await windlass('deploy')
   write('2')
-  expect(await windlass('deploy')).toMatch(/^1 .*has written: thumbnails\/v1, uploads\/v1\./s)
-  describe({ prepare: [], keepsFiles: true, shared: ['uploads'], files: ['!thumbnails'] })
+  describe({ prepare: [], shared: ['uploads'], files: ['!thumbnails'] })
   expect(await windlass('deploy')).toMatch(/^0 /)
   expect(await get()).toBe('v1,v2')
+  expect(place.read('api/uploads/v1')).toBe('x')
   expect(await windlass('rollback')).toMatch(/^0 /)
   expect(await get()).toBe('v1,v2')
   expect(await windlass('deploy')).toMatch(/^0 /)
@@ -160,13 +160,15 @@ test('an edit of a .env that the releases leave out is shown, and so is a variab
   expect(await windlass('status')).not.toContain('.env')
 })
 
-test('a plan names the data that is no longer shared', async () => {
+test('a plan names the data that is no longer shared, if the next release gets no link to it', async () => {
   await using place = await Place.make()
   const { describe, windlass } = programProject(place)
   place.write('api/main.js', serverAnswering('1'))
   describe({ prepare: [], shared: ['uploads', 'store/rows', 'unused.db'] })
   await windlass('deploy')
   describe({ prepare: [], shared: ['store'] })
+  expect(await windlass('plan')).not.toContain('no longer shares')
+  place.write('api/uploads/.gitkeep', '')
   expect(await windlass('plan')).toContain('api no longer shares uploads, so')
 })
 
@@ -185,17 +187,17 @@ test('status names a stack file whose deploy has ended after the release of a jo
   expect(await windlass('status')).not.toContain('Not deployed')
 })
 
-test('a shared file that is saved by renaming is never left behind unnoticed', async () => {
+test('with `keepsFiles: false`, a shared file that is saved by renaming is never left behind unnoticed', async () => {
   await using place = await Place.make()
   const { describe, windlass, get } = programProject(place)
   const save = "fs.writeFileSync('new', fs.readFileSync('db.json') + 'x'); fs.renameSync('new', 'db.json')"
   place.write('api/db.json', 'a')
   place.write('api/main.js', serverAnswering("String(fs.readFileSync('db.json'))", save))
-  describe({ prepare: [], shared: ['db.json'] })
+  describe({ prepare: [], keepsFiles: false, shared: ['db.json'] })
   expect(await windlass('deploy')).toContain('not verified: api has replaced its link')
 
   place.write('api/main.js', serverAnswering("String(fs.readFileSync('db.json'))"))
-  describe({ prepare: [], shared: ['db.json', 'uploads'] })
+  describe({ prepare: [], keepsFiles: false, shared: ['db.json', 'uploads'] })
   const [, from = '', to = ''] = /^1 .* move (\S+) to (\S+)\. Then/s.exec(await windlass('deploy')) ?? []
   await windlass('stop api')
   renameSync(from, to)
@@ -215,9 +217,9 @@ test('pruning spares the rollback target, shared paths and what a program wrote'
     place.write('api/main.js', program)
     return windlass(`deploy${flags}`)
   }
-  describe({ prepare: [], shared: ['uploads'] })
+  describe({ prepare: [], keepsFiles: false, shared: ['uploads'] })
   await deploy(serverAnswering('1', "fs.writeFileSync('orders', 'one'); fs.writeFileSync('uploads/photo', 'x')"))
-  expect(await deploy(serverAnswering('2'))).toContain('api has written orders')
+  await deploy(serverAnswering('2'))
   await deploy(serverAnswering('3'))
   for (const attempt of [1, 2, 3, 4, 5]) expect(await deploy(`process.exit(${attempt})`)).toMatch(/^3 /)
 

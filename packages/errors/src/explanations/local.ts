@@ -35,10 +35,9 @@ export const localErrors = {
     '[Rebuild a node](operate/resync.md).',
   ],
   LOCAL_DATA_LEFT_BEHIND: [
-    'A component gets `prepare` for the first time or has `keepsFiles`, and it has written data. Nothing was changed. List',
-    "that data under [`shared`](reference/programs.md#data-and-shared-paths), or exclude it with `files: ['!PATH']` if",
-    'the component does not need it. The error also occurs if a program has replaced the link to a shared file; its',
-    'hint names the file to move back.',
+    'A deploy cannot give the next release [what a program has written](reference/programs.md#data-and-shared-paths). The',
+    'new build has another file of the same name, a database would have to move while it is open, or the component gets',
+    '`prepare` for the first time. Nothing was changed. The hint names the files and the ways to keep or dismiss them.',
   ],
   LOCAL_DATA_SHARED: [
     'Another container or process [uses the data](reference/data.md#data-that-is-in-use) that a restore or resync',

@@ -45,8 +45,6 @@ export interface CodeOptions {
   readonly backupPaths?: readonly string[] | undefined
   /** The `rerunOn` of jobs, by component. */
   readonly rerunOn?: Readonly<Record<string, string[] | undefined>> | undefined
-  /** The components with `keepsFiles`. */
-  readonly keepingFiles?: readonly string[] | undefined
   /** The directory of the stack file, against which a relative `build` path is resolved. */
   readonly directory?: string | undefined
   /** The components whose changed code is deployed; all if omitted. The others keep the code that runs. */

@@ -15,7 +15,6 @@ import { listed } from '../files/listed-names.ts'
 import { forbiddenPaths, omittedPaths } from '../releases/list-sources.ts'
 import type { PlannedBuild } from '../releases/plan-build.ts'
 import { sourceChanges } from '../releases/read-sources.ts'
-import { filesLeftBehind } from '../releases/written-files.ts'
 import { appliedRelease, readDesiredSet } from '../state/desired-set.ts'
 import { type BuiltRelease, readBuiltRelease, releasePath, type Sources } from '../state/release-directories.ts'
 import { processSetOf } from '../state/render-desired.ts'
@@ -25,11 +24,7 @@ import { presentWrites } from './present-writes.ts'
 /* What a plan says about the files of components with `prepare`. */
 
 /** Returns the changed files and the warnings for a resource with `prepare`. `build` is omitted for a stored release. */
-export async function releaseAdvice(
-  home: Home,
-  resource: Resource,
-  build: PlannedBuild | undefined,
-): Promise<CodeAdvice> {
+export function releaseAdvice(home: Home, resource: Resource, build: PlannedBuild | undefined): CodeAdvice {
   const { id, component } = resource
   const running = readDesiredSet(home, id)
   const previous = appliedRelease(home, running)
@@ -37,16 +32,11 @@ export async function releaseAdvice(
   const stored = build ? undefined : readBuiltRelease(path)
   const sources = (build ?? stored)?.sources
   if (sources === undefined || previous?.path === path) return { changes: [], warnings: [] }
-  const written = previous ? await filesLeftBehind(previous, sources.rule) : []
   const warnings = [
     ...(build ? sourceWarnings(home, build) : []),
     ...(build && previous ? unsharedWarnings(build, previous) : []),
     ...(stored ? dotenvWarnings(component, stored, previous) : []),
   ]
-  if (written.length > 0)
-    warnings.push(
-      `${component} has written ${listed(written)} in ${previous?.directory}, which its next release does not see. To keep data, list it under \`shared\`. With \`keepsFiles: true\`, such a deploy is refused.`,
-    )
   return { changes: previous ? fileChanges(sourceChanges(previous.sources, sources)) : [], warnings }
 }
 
@@ -64,11 +54,14 @@ function sourceWarnings(home: Home, build: PlannedBuild): readonly string[] {
   ].filter((one) => typeof one === 'string')
 }
 
-/** Names the existing paths that the running release shares, and a build does not. */
-function unsharedWarnings({ component, sources: { rule } }: PlannedBuild, previous: BuiltRelease): readonly string[] {
+/** Names the existing paths that the running release shares, and to which a build neither has nor gets a link. */
+function unsharedWarnings({ component, sources, keepsFiles }: PlannedBuild, previous: BuiltRelease): readonly string[] {
+  const { rule, files } = sources
+  const getsLink = (path: string) =>
+    keepsFiles && !Object.keys(files).some((name) => isInside(resolve(rule.directory, name), path))
   const targetsOf = ({ directory, shared }: Sources['rule']) => shared.map((name) => resolve(directory, name))
   const unshared = targetsOf(previous.sources.rule)
-    .filter((path) => existsSync(path) && !targetsOf(rule).some((next) => isInside(path, next)))
+    .filter((path) => existsSync(path) && !getsLink(path) && !targetsOf(rule).some((next) => isInside(path, next)))
     .map((path) => relative(rule.directory, path))
   if (unshared.length === 0) return []
   return [

@@ -15,11 +15,13 @@ import { entriesOf, fileAt, hashFile, ifReadable } from '../files/file-facts.ts'
 import { type Home, homeAt } from '../files/home.ts'
 import { listed } from '../files/listed-names.ts'
 import { borrowedDependencies, reachedWorkspace } from '../releases/checkout-reach.ts'
+import { holdingReleases } from '../releases/file-holders.ts'
 import { replacedLinks, sharedOnlyLater } from '../releases/stranded-data.ts'
-import { appliedRelease, type DesiredReplica, readDesiredSets } from '../state/desired-set.ts'
+import { appliedRelease, type DesiredReplica, type DesiredSet, readDesiredSets } from '../state/desired-set.ts'
 import { finishedAtMs } from '../state/finished-jobs.ts'
 import type { BuiltRelease } from '../state/release-directories.ts'
 import { readSetStatus } from '../state/set-status.ts'
+import { readStartRules } from '../state/start-rules.ts'
 
 type Found = Awaited<ReturnType<NonNullable<Target['machine']>['unverifiedFiles']>>
 
@@ -50,7 +52,7 @@ export async function unverifiedFiles(
   for (const set of readDesiredSets(home)) {
     const release = appliedRelease(home, set)
     if (release === undefined) continue
-    found.push(borrowedPackages(set.component, release), strandedData(home, set.component, release))
+    found.push(borrowedPackages(set.component, release), strandedData(home, set, release))
     const isService = set.applied[0]?.care.restart.policy === 'always'
     if (rollbackSinceMs !== undefined && isService) found.push(insideWorkspace(set.component, release))
     const unshared = rollbackSinceMs === undefined ? [] : sharedOnlyLater(home, release)
@@ -69,8 +71,10 @@ function insideWorkspace(component: string, release: BuiltRelease): Found {
   return [{ what, command: 'windlass deploy', kind: 'kept-files', subject: component }]
 }
 
-function strandedData(home: Home, component: string, release: BuiltRelease): Found {
-  return replacedLinks(home, release.path).map(({ path, target }) => ({
+function strandedData(home: Home, set: DesiredSet, release: BuiltRelease): Found {
+  const { id, component } = set
+  const carried = readStartRules(home)[id]?.leavesFiles ? [] : holdingReleases(home, set)
+  return replacedLinks(home, release.path, carried).map(({ path, target }) => ({
     what: `${component} has replaced its link to ${target}, so other releases lack its data until you move ${path} there`,
     command: 'windlass verify',
     kind: 'changed-files',

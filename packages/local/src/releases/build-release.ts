@@ -42,9 +42,9 @@ import { writeInventory } from './inventory.ts'
 import type { PlannedBuild } from './plan-build.ts'
 import { deleteRelease, deleteTree, scratchOf } from './prune-releases.ts'
 import { checkoutPrograms, pathInRelease } from './release-programs.ts'
+import { shareWrittenFiles } from './share-written-files.ts'
 import { linkSharedPaths } from './shared-paths.ts'
 import { omittedMembersHint } from './workspace.ts'
-import { shareWrittenFiles } from './written-files.ts'
 
 interface BuildContext {
   readonly home: Home
@@ -72,7 +72,7 @@ export async function buildRelease(build: PlannedBuild, context: BuildContext): 
     await copySources(build, directory, signal)
     await runCommands(build, { path, directory }, context)
     for (const name of build.sources.rule.shared) await deleteTree(join(directory, name), { within: location })
-    if (build.previous && build.previous.path !== path) await shareWrittenFiles(build.previous, build.sources.rule)
+    if (build.previous && build.previous.path !== path) shareWrittenFiles(build.previous, build.sources.rule)
     linkSharedPaths(directory, build.sources.rule)
     await writeInventory(path)
     await flushFileSystem(location, signal)

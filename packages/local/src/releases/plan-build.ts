@@ -37,6 +37,8 @@ export interface PlannedBuild extends PresentSources {
   readonly variables: Readonly<Record<string, string>>
   /** The values of `secretEnv`. */
   readonly secretVariables: Readonly<Record<string, string>>
+  /** Whether it gets the files that earlier releases have written. */
+  readonly keepsFiles: boolean
   /** The release that the component runs now. */
   readonly previous: BuiltRelease | undefined
   /** The directory below which it is built; undefined if it has to stay in the project. */
@@ -51,6 +53,7 @@ interface PlanBuildOptions {
   /** The `rerunOn` of a job. */
   readonly listed: string[] | undefined
   readonly maySign: boolean
+  readonly keepsFiles: boolean
   /** Whether the command leaves edits undeployed, as `set` does. */
   readonly keepsSources: boolean
   /** The path of the interpreter, on which compiled packages depend. */
@@ -59,7 +62,7 @@ interface PlanBuildOptions {
 
 /** Reads the inputs of a component with `prepare`. Changes nothing. Throws `LOCAL_SOURCES_REFUSED`. */
 export async function planBuild(resource: Resource, options: PlanBuildOptions): Promise<PlannedBuild> {
-  const { home, keepsSources } = options
+  const { home, keepsSources, keepsFiles } = options
   const { id, component } = resource
   const set = processSetOf(resource)
   const running = readDesiredSet(home, id)
@@ -82,7 +85,7 @@ export async function planBuild(resource: Resource, options: PlanBuildOptions): 
   const variables = { ...own, ...set.replicas[0]?.environment }
   const secretVariables = secretVariablesOf({ component, set, running }, options)
   const buildsRoot = staysInProject ? undefined : buildsRootOf(options.environment)
-  const inputs = { id, component, set, sources, keys, variables, secretVariables, previous, buildsRoot }
+  const inputs = { id, component, set, sources, keys, variables, secretVariables, keepsFiles, previous, buildsRoot }
   const build = { ...inputs, content: contentOf(inputs, options) }
   const mayPredateWorkspaces =
     rule.workspace !== undefined && lastContent !== undefined && lastContent !== build.content

@@ -24,6 +24,7 @@ import {
   releasesOf,
 } from '../state/release-directories.ts'
 import { attemptsRecordOf, buildLogOf } from './build-attempts.ts'
+import { isHolder } from './file-holders.ts'
 import { forgetInventory, writtenIn } from './inventory.ts'
 
 /** Each component keeps this many of its newest directories, besides those that are in use. */
@@ -31,7 +32,7 @@ const keptReleases = 5
 
 export const scratchOf = (release: string) => join(release, 'scratch')
 
-/** Deletes old and incomplete release directories, except for those that run and the `spared` ones. Call it under the lock. */
+/** Deletes old and incomplete release directories, except for those that run, hold written files or are `spared`. Needs the lock. */
 export async function pruneReleases(home: Home, spared: readonly string[]): Promise<void> {
   if (hasDamagedSet(home)) return
   const running = readDesiredSets(home).flatMap(({ id, applied, replicas }) =>
@@ -45,7 +46,9 @@ export async function pruneReleases(home: Home, spared: readonly string[]): Prom
       .toSorted((a, b) => b.builtAtMs - a.builtAtMs)
       .slice(0, keptReleases)
       .map(({ path }) => path)
-    for (const path of paths) if (!inUse.has(path) && !newest.includes(path)) await deleteRelease(home, path)
+    const isHolding = (path: string) => isHolder(path) && readBuiltRelease(path) !== undefined
+    for (const path of paths)
+      if (!inUse.has(path) && !newest.includes(path) && !isHolding(path)) await deleteRelease(home, path)
   }
 }
 

@@ -5,7 +5,15 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { isInside } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
 import type { Launch } from '../state/desired-set.ts'
-import { readBuiltRelease, releasePath, runsFromRelease, type SourceRule } from '../state/release-directories.ts'
+import {
+  type BuiltRelease,
+  readBuiltRelease,
+  releasePath,
+  runsFromRelease,
+  type SourceRule,
+} from '../state/release-directories.ts'
+import { placeLink } from './place-files.ts'
+import { readWrittenEntries } from './written-entries.ts'
 
 /**
  * Links the shared paths of a release to those in the user's directory. A missing one is created as a directory, unless its name has
@@ -24,6 +32,13 @@ export function linkSharedPaths(releaseDirectory: string, { directory, shared }:
     mkdirSync(dirname(link), { recursive: true })
     symlinkSync(target, link)
   }
+}
+
+/** Adapts the links that a release was given to paths that only other releases share, after the project has moved. */
+export function followCarriedLinks(release: BuiltRelease, follow: (target: string) => string): void {
+  for (const [name, entry] of readWrittenEntries(release, release.sources.rule))
+    if (entry.kind === 'link' && follow(entry.target) !== entry.target)
+      placeLink(follow(entry.target), resolve(release.directory, name))
 }
 
 /**

@@ -1,9 +1,10 @@
 import { existsSync, lstatSync } from 'node:fs'
-import { resolve } from 'node:path'
+import { relative, resolve } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
 import { inRealDirectory, isInside, realDirectory } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
 import { appOf, type BuiltRelease, releasePath, releasesBeside } from '../state/release-directories.ts'
+import { holdingReleases } from './file-holders.ts'
 import type { PlannedBuild } from './plan-build.ts'
 
 /* Finds shared data that a release does not see. */
@@ -16,9 +17,10 @@ interface ReplacedLink {
   readonly target: string
 }
 
-/** Lists the replaced links in all release directories of the component to which `release` belongs. */
-export function replacedLinks(home: Home, release: string): readonly ReplacedLink[] {
-  return releasesBeside(home, release).flatMap(({ path: root, directory, sources: { rule } }) =>
+/** Lists the replaced links in the release directories beside `release`, except for those whose files are `carried`. */
+export function replacedLinks(home: Home, release: string, carried: readonly BuiltRelease[]): readonly ReplacedLink[] {
+  const left = releasesBeside(home, release).filter(({ path }) => !carried.some((one) => one.path === path))
+  return left.flatMap(({ path: root, directory, sources: { rule } }) =>
     rule.shared
       .map((name) => ({ release: root, path: resolve(directory, name), target: resolve(rule.directory, name) }))
       .filter(({ path }) => lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === false)
@@ -31,15 +33,20 @@ export function replacedLinks(home: Home, release: string): readonly ReplacedLin
 export function sharedOnlyLater(home: Home, release: BuiltRelease): readonly string[] {
   const targetsOf = ({ sources: { rule } }: BuiltRelease) => rule.shared.map((name) => resolve(rule.directory, name))
   const later = releasesBeside(home, release.path).filter(({ builtAtMs }) => builtAtMs > release.builtAtMs)
+  const isLinked = (path: string) =>
+    realDirectory(resolve(release.directory, relative(release.sources.rule.directory, path))) === realDirectory(path)
   return [...new Set(later.flatMap(targetsOf))].filter(
-    (path) => existsSync(path) && !targetsOf(release).some((own) => isInside(path, own)),
+    (path) => existsSync(path) && !isLinked(path) && !targetsOf(release).some((own) => isInside(path, own)),
   )
 }
 
 /** Throws `LOCAL_DATA_LEFT_BEHIND` if a build would start without the data behind a replaced link. */
-export function refuseReplacedLinks(home: Home, { id, component, content }: PlannedBuild): void {
+export function refuseReplacedLinks(home: Home, build: PlannedBuild): void {
+  const { id, component, content, keepsFiles } = build
   const next = releasePath(home, id, content)
-  const replaced = replacedLinks(home, next).filter(({ release }) => release !== next)
+  const replaced = replacedLinks(home, next, keepsFiles ? holdingReleases(home, build) : []).filter(
+    ({ release }) => release !== next,
+  )
   if (replaced.length === 0) return
   const moves = replaced.map(({ path, target }) => `${path} to ${target}`).join(', and ')
   throw new CodedError(

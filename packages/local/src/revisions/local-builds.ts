@@ -7,6 +7,7 @@ import { readAttempts, supersedeAttempts } from '../releases/build-attempts.ts'
 import { buildRelease } from '../releases/build-release.ts'
 import type { PlannedBuild } from '../releases/plan-build.ts'
 import { pruneReleases } from '../releases/prune-releases.ts'
+import { refuseClashes } from '../releases/refuse-clashes.ts'
 import { readDesiredSet } from '../state/desired-set.ts'
 import type { HiddenValues } from '../state/hidden-values.ts'
 import { listReleasePaths, readBuiltRelease, recordBuiltRelease, releasePath } from '../state/release-directories.ts'
@@ -47,6 +48,7 @@ export function localBuilds(
         revisions.store()
         const inherited = withInterpreter(inheritedByBuilds(environment), set, readDesiredSet(home, id))
         await buildRelease(build, { home, inherited, reveal: (text) => values.reveal(text), report, signal })
+        await refuseClashes(home, build)
       }
     },
 

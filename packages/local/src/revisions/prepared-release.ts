@@ -29,10 +29,11 @@ import { refuseLeftData, releaseAdvice } from '../in-place/release-advice.ts'
 import { buildImage, pullImage } from '../processes/container-images.ts'
 import { refuseUnreachableHost } from '../processes/container-network.ts'
 import { findContainerRuntime } from '../processes/container-runtime.ts'
+import { recordPresentHolders } from '../releases/file-holders.ts'
 import { sourcesRefused } from '../releases/list-sources.ts'
 import { type PlannedBuild, planBuild } from '../releases/plan-build.ts'
+import { refuseClashes } from '../releases/refuse-clashes.ts'
 import { refuseReplacedLinks } from '../releases/stranded-data.ts'
-import { refuseLeftFiles } from '../releases/written-files.ts'
 import { recordAmbiguous } from '../state/ambiguous-secrets.ts'
 import { readDesiredSet } from '../state/desired-set.ts'
 import { hasCompletedRun } from '../state/finished-jobs.ts'
@@ -196,12 +197,13 @@ async function readBuild(
     excluded: [...code.excluded, ...(code.backupPaths ?? [])],
     listed: code.rerunOn?.[component],
     maySign: code.signers?.includes(component) ?? false,
+    keepsFiles: !code.startRules?.[id]?.leavesFiles,
     keepsSources: code.changing?.includes(component) === false,
     interpreter: interpreterOf(processSetOf(resource), readDesiredSet(home, id), environment['PATH'])?.file,
   })
   await refuseLeftData(home, build)
   refuseReplacedLinks(home, build)
-  if (code.keepingFiles?.includes(component)) await refuseLeftFiles(home, build)
+  await refuseClashes(home, build)
   return build
 }
 
@@ -268,8 +270,9 @@ export async function findDamagedCode(home: Home, resource: Resource): Promise<r
   return [...new Set(names)]
 }
 
-/** Records that a resource is the latest version of its program. */
+/** Records that a resource is the latest version of its program, and which releases have the files that it will get. */
 export function recordApplied(home: Home, resource: Resource): void {
+  recordPresentHolders(home, resource)
   if (hasCode(processSetOf(resource))) recordLatest(home, [versionOf(resource)])
 }
 
@@ -289,7 +292,7 @@ export async function adviceOn(
     const running = readDesiredSet(home, id)
     const { prepare, content } = processSetOf(resource)
     const build = prepared?.builds.find((one) => one.id === id && one.content === content)
-    const known = prepare ? await releaseAdvice(home, resource, build) : prepared?.code.get(digest)?.advice
+    const known = prepare ? releaseAdvice(home, resource, build) : prepared?.code.get(digest)?.advice
     if (known === undefined && running?.digest === digest) continue
     const { changes, warnings } = known ?? (await returnAdvice(home, versionOf(resource), running))
     if (changes.length > 0) fileChanges[id] = changes

@@ -13,6 +13,7 @@ import { defineFile } from '../files/record-file.ts'
  * | `app/` | the sources, packages and build output |
  * | `scratch/` | the data directory of the build, while it runs |
  * | `inventory.json` | all that `app/` held after the build, which tells it from what the program wrote later |
+ * | `holder.json` | present while `app/` has the files that the component has written |
  * | `release.json` | the record below; it is written last and deleted first, so it marks a complete directory |
  *
  * A stored launch names `app/` as if it were here. So the real location is no part of a revision, and a new one reruns no job.

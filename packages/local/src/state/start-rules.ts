@@ -12,6 +12,8 @@ const ruleSchema = z.object({
   isRestartable: z.boolean().optional(),
   /** The set is a migration job. If its end is unknown, only a deploy starts it again. */
   isMigration: z.boolean().optional(),
+  /** A release of the set starts without the files that earlier ones have written. */
+  leavesFiles: z.boolean().optional(),
   /** The ids of the needed sets that only have to be started at boot, and not ready. */
   startedNeeds: z.array(z.string()).optional(),
 })

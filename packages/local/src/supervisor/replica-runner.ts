@@ -212,6 +212,7 @@ export class ReplicaRunner {
         await reserveName(home, wanted)
         return this.#holdBack(voteObstacle)
       }
+      this.#context.files.beforeStart(this.#set.id, wanted)
       forgetFinished(home, name)
       closeGate(home, launch)
       const run = beginRun(home, name, this.#status.run)
@@ -326,6 +327,7 @@ export class ReplicaRunner {
     if (this.#wanted === undefined || !isStoppedOutside(home, name)) stopContainer(home, name)
     if (run.wanted) await reserveName(home, run.wanted)
     writes.ended(name)
+    this.#context.files.exchange(this.#set.id, name)
     this.#place.close()
     this.#draining = false
     this.#conclude(run, end, byUser === 'restart' ? 'stopped' : cause)

@@ -1,5 +1,6 @@
 import type { Home } from '../files/home.ts'
 import type { AddressKeeper } from './address-keeper.ts'
+import type { FileCarrier } from './file-carrier.ts'
 import type { PlannedStops } from './planned-stops.ts'
 import type { HealthFinding } from './watch-health.ts'
 import type { WriteWatch } from './write-watch.ts'
@@ -15,6 +16,7 @@ export interface RunnerContext {
   readonly addresses: AddressKeeper
   readonly plannedStops: PlannedStops
   readonly writes: WriteWatch
+  readonly files: FileCarrier
   /** The replicas whose next start no command has checked, as after a boot. */
   readonly unattended: Set<string>
 }

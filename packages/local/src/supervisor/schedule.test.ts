@@ -6,6 +6,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { ensureHome, homeAt } from '../files/home.ts'
 import type { Care } from '../state/desired-set.ts'
 import { AddressKeeper } from './address-keeper.ts'
+import { FileCarrier } from './file-carrier.ts'
 import { PlannedStops } from './planned-stops.ts'
 import { ReplicaRunner } from './replica-runner.ts'
 import { WriteWatch } from './write-watch.ts'
@@ -49,6 +50,7 @@ test.each([
       running: () => new Map(),
       unattended: new Set(),
       writes,
+      files: new FileCarrier(home, { running: () => [], onError: () => undefined }),
       addresses: new AddressKeeper(home),
       plannedStops: new PlannedStops(home),
     },

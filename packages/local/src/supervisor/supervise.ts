@@ -10,6 +10,7 @@ import { readDesiredSets } from '../state/desired-set.ts'
 import { readSetStatus } from '../state/set-status.ts'
 import { checkSignal } from '../state/supervisor-claim.ts'
 import { AddressKeeper } from './address-keeper.ts'
+import { FileCarrier } from './file-carrier.ts'
 import { PlannedStops } from './planned-stops.ts'
 import type { SupervisorLog } from './runner-context.ts'
 import { SetRunners } from './set-runners.ts'
@@ -34,10 +35,15 @@ export async function supervise(options: {
   const idle = new AbortController()
   const signal = AbortSignal.any([options.signal, idle.signal])
   using writes = new WriteWatch(home, (error) => log('cannot record written files', { error }))
+  using files: FileCarrier = new FileCarrier(home, {
+    running: () => runners.runningReplicas().values(),
+    onError: (set, error) => log('cannot carry written files', { set, error: describeError(error) }),
+  })
   const context = {
     home,
     log,
     writes,
+    files,
     unattended: new Set<string>(),
     addresses: new AddressKeeper(home),
     plannedStops: new PlannedStops(home),
@@ -75,6 +81,7 @@ export async function supervise(options: {
   const running = new Set([...runners.runningReplicas().values()].map(({ name }) => name))
   for (const replica of replicasInRunDirectories(home).filter((name) => !running.has(name)))
     tryOrLog(() => closeRunDirectory(home, replica, writes), 'cannot close run directory', { replica })
+  for (const id of listDocuments(home.status, setPrefix)) files.exchange(id)
 
   const checkWrites = () => writes.check()
   process.on(checkSignal, checkWrites)

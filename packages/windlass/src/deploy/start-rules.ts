@@ -17,7 +17,8 @@ export function startRulesOf(
   const migrators = migratorsOf(release)
   const holdersIn = (id: string) => holders.filter(({ resource }) => resource === id)
   const rules = release.rendered.resources.map(({ id, component, needs }) => {
-    const kind = release.description.components[component]?.kind
+    const described = release.description.components[component]
+    const kind = described?.kind
     const own = holdersIn(id)
     const isRestartable =
       migrators.get(id)?.kind !== 'declared' &&
@@ -27,10 +28,24 @@ export function startRulesOf(
     const isRead = own.some(({ name }) => startedNeeds.has(name))
     const startsFirst = kind === 'watcher' || kind === 'ingress'
     const isMigration = (kind === 'job' && migrators.get(id)?.kind === 'job') || undefined
+    const leavesFiles = (described && leavesWrittenFiles(described)) || undefined
     return [
       id,
-      { startsFirst, isRestartable, isMigration, startedNeeds: isRead ? needs.filter(isOnlyStarted) : undefined },
+      {
+        startsFirst,
+        isRestartable,
+        isMigration,
+        leavesFiles,
+        startedNeeds: isRead ? needs.filter(isOnlyStarted) : undefined,
+      },
     ]
   })
   return Object.fromEntries(rules)
+}
+
+/** A job with outputs starts clean by default, because a tool that finds its earlier deployment would not deploy the new version. */
+function leavesWrittenFiles(component: Stack['components'][string]): boolean {
+  if ((component.kind !== 'service' && component.kind !== 'job') || component.prepare === undefined) return false
+  const hasOutputs = component.kind === 'job' && [component.outputs, component.secretOutputs].some((one) => one?.length)
+  return !(component.keepsFiles ?? !hasOutputs)
 }

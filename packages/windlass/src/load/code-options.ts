@@ -27,9 +27,6 @@ export function codeOptionsOf(
     rerunOn: Object.fromEntries(
       Object.entries(components).flatMap(([name, one]) => (one.kind === 'job' ? [[name, one.rerunOn]] : [])),
     ),
-    keepingFiles: Object.entries(components).flatMap(([name, one]) =>
-      'keepsFiles' in one && one.keepsFiles ? name : [],
-    ),
     directory: stackFile && dirname(stackFile),
     changing,
   }

@@ -17,7 +17,6 @@ import {
   commentedOut,
   databaseLines,
   ingressLines,
-  keptFilesLines,
   type Lines,
   migrationLines,
   replacementLines,
@@ -94,7 +93,6 @@ export function describeProcfile(path: string, { directory, available }: Project
       ...setting('run', ['bash', '-c', installation.shellPrefix + type.command]),
       ...setting('prepare', prepare),
       ...sourceLines(folder, directory),
-      ...(type.name === 'release' ? [] : keptFilesLines),
       ...setting('needs', variables.needsDatabase ? ['db'] : undefined),
       ...(type === programs[0]
         ? variableLines({ ...variables, env: { ...variables.env, ...own } }, 'app')

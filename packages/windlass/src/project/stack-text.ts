@@ -85,8 +85,6 @@ export function sourceLines(folder: string, directory: string): Lines {
   ]
 }
 
-export const keptFilesLines = ['keepsFiles: true # refuses a deploy that would leave files that it has written behind']
-
 /** Writes `env` and `secretEnv`. With `anchor`, others can refer to them as `*ANCHOR-env` and `*ANCHOR-secrets`. */
 export function variableLines({ env, secrets, unset }: ProjectVariables, anchor?: string): Lines {
   const heading = (key: string, suffix: string) => (anchor ? `${key}: &${anchor}-${suffix}` : `${key}:`)

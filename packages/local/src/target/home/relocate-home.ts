@@ -10,7 +10,7 @@ import { giveUpClaim, readClaim } from '../../files/fenced-claim.ts'
 import { isSameDirectory } from '../../files/file-facts.ts'
 import type { Home } from '../../files/home.ts'
 import { claimBuilds } from '../../releases/build-location.ts'
-import { linkSharedPaths } from '../../releases/shared-paths.ts'
+import { followCarriedLinks, linkSharedPaths } from '../../releases/shared-paths.ts'
 import { type DesiredReplica, readDesiredSets, revisionOf, writeDesiredSet } from '../../state/desired-set.ts'
 import { keepFinishedAfterMove } from '../../state/finished-jobs.ts'
 import { afterMove, inMovedHome, type Move, recordFormerRoot, withTexts } from '../../state/moves.ts'
@@ -64,7 +64,9 @@ function followMove(home: Home, move: Move): void {
   for (const path of listReleasePaths(home)) {
     rewrite(releaseRecordOf(path), follow)
     const built = readBuiltRelease(path)
-    if (built) linkSharedPaths(built.directory, built.sources.rule)
+    if (built === undefined) continue
+    linkSharedPaths(built.directory, built.sources.rule)
+    followCarriedLinks(built, follow)
   }
   const moved = (replica: DesiredReplica): DesiredReplica => {
     // The containers of a compose project keep their mounts until its files are read again.

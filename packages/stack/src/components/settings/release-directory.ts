@@ -29,6 +29,6 @@ export const releaseDirectoryFields = {
     .boolean()
     .optional()
     .describe(
-      'With `prepare`: whether a deploy is refused if it would leave behind files that the program has written; false',
+      'With `prepare`: whether each release gets the files that earlier ones have written; true, except for a job with outputs',
     ),
 }
