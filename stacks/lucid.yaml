@@ -483,6 +483,7 @@ environments:
           replicas: 1
           secrets: null
           args: null
+          backup: null
           files: [] # no file in this directory is its code
           run: *placeholder
         database: *process

@@ -142,5 +142,6 @@ environments:
             initialDifficultyHexDigits: 3.4
             developmentAccounts: 10 # funded accounts with public keys
           keys: null
+          backup: null
         entry: { enabled: false }
         monitoring: { enabled: false }

@@ -11,7 +11,7 @@ const files = (method: string, replicas: number) => ({
   ...{ kind: 'database', image: 'node:24-bookworm-slim', ports: { any: 9000 }, replicas, resources },
   pod: { command: ['node', '-e', "net.createServer().listen(9000); process.on('SIGTERM', process.exit)"] },
   storage: { size: '1Gi', reclaim: 'Delete' },
-  backup: { ...unscheduled, method, image, copies },
+  backup: { ...unscheduled, method, image, copies, before: [] },
 })
 
 /** A pod that has the destination, for what happens to copies behind the back of Windlass. */

@@ -146,7 +146,7 @@ test('every kind has a form here, except for those that Helm and compose render'
 
 describe('a setting without effect on this machine', () => {
   const check = (environments: object) => {
-    const api = { kind: 'service', image, backup: { method: 'snapshot' }, storage }
+    const api = { kind: 'service', image, storage }
     const text = JSON.stringify({ name: 'shop', components: { api }, environments })
     return checkStack({ path: 'stack.yaml', readFile: async () => text, environment: 'local' })
   }
@@ -154,22 +154,15 @@ describe('a setting without effect on this machine', () => {
   test('is a warning if no environment uses it', async () => {
     const { problems, notes } = await check({ local: { target: 'local', mesh: 'istio' } })
     expect(problems.map(({ severity, path }) => `${severity} ${path}`).toSorted()).toEqual([
-      'warning components.api.backup',
       'warning components.api.storage',
       'warning environments.local.mesh',
     ])
     expect(notes).toEqual([])
   })
 
-  test('is a warning if it is a backup that was written for this environment', async () => {
-    const overrides = { components: { api: { backup: { method: 'snapshot' } } } }
-    const { problems } = await check({ local: { target: 'local', overrides }, test: { target: targets.kubernetes } })
-    expect(problems).toMatchObject([{ severity: 'warning', hint: expect.stringContaining('No backup is made') }])
-  })
-
   test('is part of one note if another environment uses it', async () => {
     const { problems, notes } = await check({ local: { target: 'local' }, test: { target: targets.kubernetes } })
     expect(problems).toEqual([])
-    expect(notes).toEqual(['No effect in local, only in other environments: backup, storage.'])
+    expect(notes).toEqual(['No effect in local, only in other environments: storage.'])
   })
 })

@@ -371,8 +371,9 @@ test('384508e7: no finished job runs again, a deploy restarts nothing, and uploa
 test('384508e7: a stack with `backup`, no watcher and an interrupted migration is rolled back and stopped', async () => {
   await using project = unpack('384508e7', 'interrupted.tar.xz')
   await project.expectHistory({ releases: 2, actions: 0 })
-  await project.done('rollback', '1', '--yes')
+  expect((await project.run('deploy')).stderr).toContain('needs a watcher')
+  await project.done('rollback', '1', '--file', 'windlass.yaml', '--yes')
   expect(await ask(8192)).toBe('store')
-  await project.done('stop', 'api', '--yes')
-  await project.done('down', '--yes')
+  await project.done('stop', 'api', '--file', 'windlass.yaml', '--yes')
+  await project.done('down', '--file', 'windlass.yaml', '--yes')
 })

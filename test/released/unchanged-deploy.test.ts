@@ -51,7 +51,7 @@ test('on one machine, the plan only starts what the power cut has stopped', asyn
   const output = execFileSync(
     'unshare',
     ['--map-root-user', '--mount', 'sh', '-ec', atOriginalPlaces, project.directory, ...command],
-    { env: ownEnvironment(), encoding: 'utf8' },
+    { env: ownEnvironment(), encoding: 'utf8', stdio: 'pipe' },
   )
 
   const planned: { component: string; change: string }[] = JSON.parse(output).plan.components

@@ -20,3 +20,13 @@ test.each(['', 'k7 # a comment', "'k7#Qw9z' # it's quoted", '"a\nC=x y"', 'aGk/+
 test('a value still ends at #, because existing backups are encrypted with that part', () => {
   expect(parse('k7#Qw9z').values).toEqual({ A: 'k7', B: '1' })
 })
+
+test.each([
+  ['k7#Qw9z', ['A']],
+  ['two words#more # a comment', ['A']],
+  ['k7 # see issue#1', []],
+  ["'k7#Qw9z'", []],
+  ['"k7"#comment', []],
+])('of the value %s, a # cuts short %j', (value, names) => {
+  expect(parse(value).cutShort).toEqual(names)
+})

@@ -5,10 +5,13 @@ export interface EnvFile {
   readonly values: Readonly<Record<string, string | undefined>>
   /** The names of those whose unquoted value a shell would read differently. */
   readonly ambiguous: readonly string[]
+  /** The names of those whose unquoted value ends at a `#` within a word. They are ambiguous too. */
+  readonly cutShort: readonly string[]
 }
 
 const assignment = /^[ \t]*(?:export[ \t]+)?(\w+)[ \t]*=([ \t]*(?:"[^"]*"|'[^']*')?.*)$/gm
 const quoted = /^("[^"]*"|'[^']*')(\s+#.*)?$/
+const hashInWord = /^(?!["'`])[^#]*[^\s#]#/
 const shellSyntax = /[\s#`'"\\;&|<>()]|\$.|^~/
 
 /** Parses a file of variables as Node.js does. Windows editors write byte order marks, and PowerShell writes UTF-16. */
@@ -18,9 +21,12 @@ export function parseEnvFile(bytes: Uint8Array): EnvFile {
   const written = new Map([...text.matchAll(assignment)].map(([, name = '', value = '']) => [name, value]))
   const isAmbiguous = (value: string) =>
     !quoted.test(value.trim()) && shellSyntax.test(value.replace(/\s#.*/, '').trim())
+  const namesWhere = (applies: (value: string) => boolean) =>
+    [...written].flatMap(([name, value]) => (applies(value) ? name : []))
   return {
     values: parseEnv(text),
-    ambiguous: [...written].flatMap(([name, value]) => (isAmbiguous(value) ? name : [])),
+    ambiguous: namesWhere(isAmbiguous),
+    cutShort: namesWhere((value) => hashInWord.test(value.trim())),
   }
 }
 

@@ -1,15 +1,27 @@
+import type { Component } from '@windlass/stack/component'
 import type { Stack } from '@windlass/stack/stack'
+import { savesAtStop } from '@windlass/stack/stop-time'
 
 /** The default of the schema, which stored descriptions have too. */
 const schemaSeconds = 30
-/** A node may write its cache for minutes. */
-const nodeSeconds = 300
+/** A node or a database may write its cache for minutes. */
+const usualSavingSeconds = 300
 
-/** The time that the nodes of a custom chain get to stop; undefined for other components. */
-export function nodeDrainSeconds(stack: Stack, name: string): number | undefined {
-  const chain = stack.components[name]
-  if (chain?.kind !== 'chain' || chain.facts === undefined) return undefined
-  return writtenSeconds(stack, name, chain.pod.drainSeconds) ?? nodeSeconds
+/** The time that a database, or the nodes of a custom chain, get to stop; undefined for other components. */
+export function savingSeconds(stack: Stack, name: string): number | undefined {
+  const component = stack.components[name]
+  if (!savesAtStop(component)) return undefined
+  return writtenSeconds(stack, name, component.pod.drainSeconds) ?? usualSavingSeconds
+}
+
+/** Gives the pods of each database the time that it gets to stop. */
+export function withSavingDatabases(stack: Stack, described: Stack): Stack {
+  const components = Object.entries(stack.components).map(([name, component]): [string, Component] => {
+    const drainSeconds = savingSeconds(described, name)
+    const isSaving = component.kind === 'database' && drainSeconds !== undefined
+    return [name, isSaving ? { ...component, pod: { ...component.pod, drainSeconds } } : component]
+  })
+  return { ...stack, components: Object.fromEntries(components) }
 }
 
 /** Returns the time that the stack file sets, if any. `localPods` has it on both targets; older descriptions have only the `resolved` one. */
@@ -17,8 +29,11 @@ function writtenSeconds({ localPods }: Stack, name: string, resolved: number): n
   return localPods?.[name]?.drainSeconds ?? (resolved === schemaSeconds ? undefined : resolved)
 }
 
-/** Whether a user has changed that time. The running nodes may have an earlier default, so this counts even if it is the present one. */
+/** Whether a user has changed that time. The running replicas may have an earlier default, so this counts even if it is the present one. */
 export function changesDrainSeconds(stored: Stack, stack: Stack, name: string): boolean {
-  const [before, now] = [stored.components[name], stack.components[name]]
-  return before?.kind === 'chain' && now?.kind === 'chain' && before.pod.drainSeconds !== now.pod.drainSeconds
+  const [before, now] = [stored, stack].map(({ components }) => {
+    const component = components[name]
+    return component?.kind === 'chain' || component?.kind === 'database' ? component.pod.drainSeconds : undefined
+  })
+  return before !== undefined && now !== undefined && before !== now
 }

@@ -25,13 +25,14 @@ async function renderComponents(stack: Stack, running?: RunningRelease, latest?:
   return renderKubernetes({ stack, running })
 }
 
-/** Whether the running release can affect how a stack is rendered. On this machine, it does for jobs, ingresses and other programs' nodes. */
+/** Whether the running release can affect how a stack is rendered. On this machine, it does for jobs, databases, ingresses and other programs' nodes. */
 export function dependsOnRunning({ target, components }: Stack): boolean {
   return (
     target !== 'local' ||
     Object.values(components).some(
       (one) =>
         one.kind === 'job' ||
+        one.kind === 'database' ||
         one.kind === 'ingress' ||
         one.kind === 'validator' ||
         (one.kind === 'chain' && (one.beacon ?? one.facts) !== undefined),

@@ -47,7 +47,7 @@ function withoutRenames({ formerName: _, ...component }: Component, stack: Stack
 }
 
 /**
- * Changes with the program and settings of a component, not with its replicas, autoscaling, resources or storage.
+ * Changes with the program and settings of a component, not with its replicas, autoscaling, resources, storage or backup.
  * Defaults are left out: with a field that a later version of Windlass adds, every job would run again.
  */
 function programDigest(component: Component): string {
@@ -60,6 +60,7 @@ function programDigest(component: Component): string {
     migrates: ______,
     remoteSigner: _______,
     replace: ________,
+    backup: _backup,
     checks: _checks,
     rerunOn: _rerunOn,
     keepsFiles: _keepsFiles,

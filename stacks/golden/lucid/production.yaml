@@ -400,7 +400,7 @@ spec:
           matchLabels:
             app.kubernetes.io/name: mongodb
             app.kubernetes.io/instance: lucid
-      terminationGracePeriodSeconds: 35
+      terminationGracePeriodSeconds: 305
       securityContext:
         runAsNonRoot: true
         runAsUser: 999
@@ -612,7 +612,7 @@ subjects:
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: lucid-mongodb-backup-config-77255782
+  name: lucid-mongodb-backup-config-a3af05b3
   namespace: lucid
   labels:
     app.kubernetes.io/name: mongodb-backup
@@ -740,6 +740,38 @@ data:
         "$(printf '"volumes":[{"name":"data","persistentVolumeClaim":{"claimName":"%s"}}],"affinity":{"podAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":[%s]}}' "$claim" "$beside")"
     }
 
+    claim_times() {
+      for replica in $BACKUP_REPLICAS; do
+        kubectl get persistentvolumeclaims --field-selector "metadata.name=${BACKUP_VOLUME:-data}-$replica" \
+          -o jsonpath='{range .items[*]}{.metadata.name}={.metadata.creationTimestamp} {end}'
+      done
+    }
+
+    take_snapshots() {
+      claims=$(claim_times)
+      kubectl annotate --local -f "$files/snapshots.json" "windlass.dev/claims=$claims" -o json |
+        kubectl create --validate=false -f - -o name
+    }
+
+    last_before_breaks() {
+      oldest=$(date -u -d "@$(($(date +%s) - 366 * 86400))" +%FT%TZ)
+      for created in $(echo "$1" | cut -d ' ' -f 5- | tr ' ' '\n' | sort -u); do
+        echo "$1" | while read -r name time claim state _; do
+          if [ "$claim $state" = "${created%=*} ready=true" ] && [ "$time" \> "$oldest" ] && [ "$time" \< "${created#*=}" ]; then
+            echo "$name"
+          fi
+        done | tail -n 1
+      done
+    }
+
+    delete_old_snapshots() {
+      row='{.metadata.name} {.metadata.creationTimestamp} {.spec.source.persistentVolumeClaimName} ready={.status.readyToUse}'
+      table=$(kubectl get volumesnapshots -l "$BACKUP_SELECTOR" --sort-by=.metadata.creationTimestamp \
+        -o jsonpath="{range .items[*]}$row {.metadata.annotations.windlass\.dev/claims}{\"\\n\"}{end}")
+      spared=$(last_before_breaks "$table")
+      echo "$table" | head -n "-$BACKUP_KEEP_SNAPSHOTS" | cut -d ' ' -f 1 | grep -vxF "${spared:-/}" | xargs -r kubectl delete volumesnapshots
+    }
+
     trap release EXIT
     trap 'exit 143' TERM
     call before
@@ -748,15 +780,14 @@ data:
       release
       exit
     fi
-    taken=$(kubectl create --validate=false -f "$files/snapshots.json" -o name)
+    taken=$(take_snapshots)
     [ ! -e "$files/after-000" ] || until_snapshots '{.status.creationTime}'
     release
     until_snapshots '{.status.readyToUse}=true'
     if [ -n "${BACKUP_COPY_JOB-}" ] && [ "$*" != quick ]; then
       for snapshot in $taken; do copy_snapshot "$snapshot"; done
     fi
-    all=$(kubectl get volumesnapshots -l "$BACKUP_SELECTOR" --sort-by=.metadata.creationTimestamp -o name)
-    echo "$all" | head -n "-$BACKUP_KEEP_SNAPSHOTS" | xargs -r kubectl delete
+    delete_old_snapshots
   snapshots.json: |
     {
       "apiVersion": "v1",
@@ -821,7 +852,7 @@ spec:
           automountServiceAccountToken: true
           enableServiceLinks: false
           restartPolicy: Never
-          terminationGracePeriodSeconds: 35
+          terminationGracePeriodSeconds: 305
           securityContext:
             runAsNonRoot: true
             runAsUser: 999
@@ -889,7 +920,7 @@ spec:
               sizeLimit: 256Mi
           - name: config
             configMap:
-              name: lucid-mongodb-backup-config-77255782
+              name: lucid-mongodb-backup-config-a3af05b3
 ---
 apiVersion: external-secrets.io/v1
 kind: ExternalSecret
@@ -959,7 +990,7 @@ template:
     automountServiceAccountToken: false
     enableServiceLinks: false
     restartPolicy: Never
-    terminationGracePeriodSeconds: 35
+    terminationGracePeriodSeconds: 305
     securityContext:
       runAsNonRoot: true
       runAsUser: 999

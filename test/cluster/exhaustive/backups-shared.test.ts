@@ -16,7 +16,7 @@ const db = (value = password) => ({
   storage: { size: '64Mi', reclaim: 'Delete' },
   backup: {
     ...unscheduled,
-    ...{ method: 'copy', image: backupTools },
+    ...{ method: 'copy', image: backupTools, before: [] },
     copies: {
       to: server.destination('shop'),
       password: { from: 'literal', value, test: true },

@@ -47,3 +47,28 @@ test('a copy of a key, or a link to it, is the same key', async () => {
   place.write('windlass.yaml', stackOf({ voter: withKey('first.key'), spare: withKey('other.key') }))
   await place.done(['deploy'])
 })
+
+/** A node that adds a block each second. */
+const node = `http.createServer(({ url }, reply) => reply.end(JSON.stringify({ height: Math.floor(Date.now() / 1000), hash: url })))
+  .listen(process.env.WINDLASS_RPC_PORT, '127.0.0.1')`
+
+test('a chain that signs gets another node only with consent', async () => {
+  await using place = await Place.make()
+  const chain = {
+    kind: 'chain',
+    client: 'custom',
+    facts: { head: { get: '/', height: 'height' }, hash: { get: '/{height}', value: 'hash' } },
+    signs: true,
+    quorum: 'none',
+    run: [process.execPath, '-e', node],
+    ports: { rpc: place.ports.rpc },
+    blockSeconds: 1,
+    observeBlocks: 1,
+  }
+  place.write('windlass.yaml', stackOf({ chain: { ...chain, replicas: 1 } }))
+  await place.done(['up', '--detach'])
+  place.write('windlass.yaml', stackOf({ chain: { ...chain, replicas: 2 } }))
+  const { exitCode, stderr } = await place.run(['deploy'])
+  expect([exitCode, stderr]).toEqual([1, expect.stringContaining('its new replicas get the same secrets')])
+  await place.done(['deploy', '--accept-double-signing'])
+})

@@ -31,10 +31,10 @@ test('secrets come from the shell, else from --env-file, else from a .env that r
 
   await windlass('deploy', { SECOND: 'shell' })
   await windlass('down --yes')
-  place.write('.env', 'FIRST=a5#cut\nSECOND=b4\n')
+  place.write('.env', 'FIRST=a5$x\nSECOND=b4\n')
   expect(await windlass('up --detach')).toMatch(/^1 .*\.env is ignored for SECOND,/s)
   expect(await windlass('up --detach', { SECOND: 'shell' })).toMatch(/^0 .*FIRST in the env file is unquoted/s)
-  expect(await get()).toBe('a5,shell,')
+  expect(await get()).toBe('a5$x,shell,')
 })
 
 test.for([{ prepare: [] }, {}])('--keep-secrets runs the old code with the new password, with %j', async (settings) => {

@@ -1,4 +1,4 @@
-import { readdir, rename, writeFile } from 'node:fs/promises'
+import { copyFile, readdir, rename, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { expect, test } from 'vitest'
 import { startTestNode, temporaryDirectory } from '../../testing/start-test-node.ts'
@@ -47,6 +47,22 @@ test('the new backup stays although the name of an older one sorts after it', as
   await rename(first.file, join(directory, `2999-01-01T00-00-00Z-block-${first.height}.snapshot`))
   const second = await backUpNode(options)
   expect(await readdir(directory)).toEqual([basename(second.file)])
+})
+
+test('the last backup from before the chain lost its blocks stays for a year', async () => {
+  await using temporary = await temporaryDirectory()
+  await using node = await startTestNode({ name: 'node-0', dataDir: join(temporary.path, 'node-0') })
+  await node.until(({ height }) => height >= 1)
+  const directory = join(temporary.path, 'backups')
+  const options = { source: node.metrics.url, directory, keep: 1, signal }
+  const first = await backUpNode(options)
+  const nameOf = (daysAgo: number, height: number) =>
+    `${new Date(Date.now() - daysAgo * 86_400_000).toISOString().slice(0, 10)}T00-00-00Z-block-${height}.snapshot`
+  const lastBeforeLoss = nameOf(20, 8_000)
+  for (const name of [nameOf(400, 9_000), nameOf(30, 7_000), lastBeforeLoss, nameOf(10, 1)])
+    await copyFile(first.file, join(directory, name))
+  const second = await backUpNode(options)
+  expect((await readdir(directory)).toSorted()).toEqual([lastBeforeLoss, basename(second.file)])
 })
 
 test('a backup of an unreachable node fails, and the message names the address', async () => {

@@ -15,10 +15,12 @@ export interface Backup extends RestoredHead {
 }
 
 const suffix = '.snapshot'
+/** The last backup before a break is kept for this long. */
+const sparedMs = 366 * 86_400_000
 
 /**
  * Saves a snapshot of a running node in a directory, tests it with a restore, and deletes all but the latest `keep`
- * backups of the same chain. If the restore fails, the new backup is deleted and the older ones are kept.
+ * backups of the same chain, and the last one from before it lost blocks. If the restore fails, the new backup is deleted and the older ones are kept.
  */
 export async function backUpNode(options: {
   /** Address of the node's metrics port, for example `http://127.0.0.1:9090`. */
@@ -79,7 +81,14 @@ async function deleteOld(directory: string, latest: string, keep: number): Promi
   for (const name of (await readdir(directory)).toSorted())
     if (chain !== undefined && name.endsWith(suffix) && (await firstBlockHash(join(directory, name))) === chain)
       chainFiles.push(name)
-  const old = [...chainFiles.filter((name) => name !== latest), latest].slice(0, -keep)
+  const inOrder = [...chainFiles.filter((name) => name !== latest), latest]
+  const old = inOrder.slice(0, -keep).filter((name, index) => !precedesBreak(name, inOrder[index + 1] ?? latest))
   for (const name of old) deleteOwn(join(directory, name))
   return old
+}
+
+/** Whether the next backup has fewer blocks, as after a start on empty data, and this one is still young enough to be spared. */
+function precedesBreak(name: string, next: string): boolean {
+  const heightOf = (file: string) => Number(/-block-(\d+)/.exec(file)?.[1])
+  return heightOf(next) < heightOf(name) && Date.now() - Date.parse(name.slice(0, 10)) < sparedMs
 }

@@ -51,6 +51,11 @@ export const rolloutErrors = {
     "The release would change an object whose kind you may not list, such as the watcher's Role. Nothing was changed.",
     'Use an account with more [permissions](reference/kubernetes.md#permissions).',
   ],
+  ROLLOUT_LAST_VOTE_UNSTATED: [
+    'New nodes of CometBFT may sign, and the stack file does not say where they keep their',
+    '[last vote](concepts/keys.md#the-last-vote). Nothing was changed. Set `lastVote` to that file, or to `false` to go',
+    'without the guard. Nodes without a key take `signs: false`.',
+  ],
   ROLLOUT_LOCKED: [
     'Another command is changing this release; the message says who runs it, where and since when. Nothing was done',
     '(exit code 4). Wait for it to finish. If that command has died, its lock is taken over automatically. If the',

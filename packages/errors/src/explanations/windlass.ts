@@ -237,6 +237,10 @@ export const windlassErrors = {
     '[`windlass/detect`](reference/libraries.md#windlassdetect) could not analyse everything, and its caller has no',
     '`onNote` that would learn of it.',
   ],
+  WINDLASS_SECRET_CUT: [
+    'An unquoted value in an env file ends at its first `#`, so a secret would get only a part of it. Nothing was changed.',
+    'Put the value in single quotes. If data or backups already use the part before the `#`, quote only that.',
+  ],
   WINDLASS_SIGNER_RUNS: [
     '`exec --new` would give a second container the key of a service that may sign. Stop the service with',
     '`windlass stop` first.',

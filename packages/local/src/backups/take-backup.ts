@@ -215,7 +215,7 @@ async function betweenCommands<Result>(work: Work, take: () => Promise<Result>):
   const resuming = after && placeCommand(work, { command: after })
   using _ = resuming && runOnKill(resuming.command, { env: resuming.env, cwd: resuming.cwd })
   try {
-    if (before) await runInReplica(work, before, work.signal)
+    if (before?.length) await runInReplica(work, before, work.signal)
     return await take()
   } finally {
     if (after) await runInReplica(work, after, undefined)

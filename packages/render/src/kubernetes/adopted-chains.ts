@@ -97,7 +97,7 @@ function workloadOf({ resource, set, maxReplicas }: NodeSet, gated: ReturnType<t
 }
 
 function withGuard({ resource, set }: NodeSet, { lastVote: path }: StatefulSetChain): Resource {
-  if (path === undefined) return resource
+  if (!path) return resource
   const body = guardingVote(set, { name: set.metadata.name, path, commandSetting: 'a `command` in its container' })
   return { ...resource, body, digest: digestOf(body) }
 }

@@ -29,7 +29,7 @@ export function withLastVote(
   objects: readonly KubernetesObject[],
 ): readonly KubernetesObject[] {
   const chain = described.components[name]
-  if (chain?.kind !== 'chain' || chain.lastVote === undefined) return objects
+  if (chain?.kind !== 'chain' || !chain.lastVote) return objects
   const path = `${chain.dataPath ?? dataDirectory}/${chain.lastVote}`
   const guarded = { name, path, commandSetting: '`pod.command`', hasListedDisks: chain.storage.disks !== undefined }
   return objects.map((object) => (object.kind === 'StatefulSet' ? guardingVote(object, guarded) : object))

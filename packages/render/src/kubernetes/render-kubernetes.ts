@@ -10,6 +10,7 @@ import { type Phase, phases, type Rendered, type Resource, type Workload } from 
 import type { ICustomResourceDefinition } from 'kubernetes-models/apiextensions.k8s.io/v1'
 import type { IHorizontalPodAutoscaler } from 'kubernetes-models/autoscaling/v2'
 import type { IService } from 'kubernetes-models/v1'
+import { withSavingDatabases } from '../drain-seconds.ts'
 import { type ComponentContext, type ComponentObjects, contextOf, namespaceOf } from '../object/context.ts'
 import { podTemplateOf } from '../object/demand.ts'
 import { type KubernetesObject, type OwnedObject, resourceId } from '../object/object.ts'
@@ -120,7 +121,7 @@ interface RenderedComponent extends ComponentObjects {
 }
 
 function renderedComponents(described: Stack): readonly RenderedComponent[] {
-  const stack = withJobs(withCustomChains(withValidators(withWatcher(described))))
+  const stack = withSavingDatabases(withJobs(withCustomChains(withValidators(withWatcher(described)))), described)
   const namespace = namespaceOf(stack)
   const policies = Map.groupBy(networkPolicies(stack, namespace), ({ component }) => component)
   const policiesOf = (component: string) => (policies.get(component) ?? []).map(({ object }) => object)

@@ -6,7 +6,7 @@ import { localPort } from '@windlass/stack/replicas'
 import type { Stack } from '@windlass/stack/stack'
 import type { Workload } from '@windlass/target/resource'
 import { chainWorkload } from '../chain-workload.ts'
-import { nodeDrainSeconds } from '../drain-seconds.ts'
+import { savingSeconds } from '../drain-seconds.ts'
 import { objectNameOf } from './context.ts'
 import { headlessServiceOf } from './service-names.ts'
 
@@ -30,7 +30,7 @@ export function customChainWorkload(described: Stack, name: string): Partial<Wor
 /** The file with the last vote of the nodes of a component, relative to their data. */
 export function lastVoteOf(described: Stack, name: string): string | undefined {
   const chain = described.components[name]
-  return chain?.kind === 'chain' ? chain.lastVote : undefined
+  return (chain?.kind === 'chain' && chain.lastVote) || undefined
 }
 
 function databaseOf(stack: Stack, name: string, chain: ComponentOf<'chain'>): ComponentOf<'database'> {
@@ -57,7 +57,7 @@ function databaseOf(stack: Stack, name: string, chain: ComponentOf<'chain'>): Co
     run: isLocal ? (upgrade?.run ?? chain.run) : undefined,
     args: upgrade?.args ?? chain.args ?? [],
     env: { ...env, ...chain.env },
-    pod: { ...chain.pod, drainSeconds: nodeDrainSeconds(stack, name) ?? chain.pod.drainSeconds },
+    pod: { ...chain.pod, drainSeconds: savingSeconds(stack, name) ?? chain.pod.drainSeconds },
     ports,
     dataPath,
     patches: [{ kind: 'StatefulSet', merge: named }, ...chain.patches],

@@ -69,7 +69,7 @@ export function composeParts(
       needs: groups
         .filter((other) => other.name !== name && other.services.some((service) => needed.has(service)))
         .map((other) => other.name),
-      body: { ...setOf(replicas, asked, calls), lastVote: chain?.lastVote },
+      body: { ...setOf(replicas, asked, calls), lastVote: chain?.lastVote || undefined },
       workload: { ...workload, turnoverMs: Math.max(...own.map(turnoverMsOf)) },
     }
   })

@@ -9,7 +9,7 @@ import type { LocalBackup } from '@windlass/target/local-backup'
 import type { ProcessSet } from '@windlass/target/process-set'
 import { phases, type Rendered, type Workload } from '@windlass/target/resource'
 import { chainWorkload } from '../chain-workload.ts'
-import { nodeDrainSeconds } from '../drain-seconds.ts'
+import { savingSeconds } from '../drain-seconds.ts'
 import { isEthereum } from '../ethereum-commands.ts'
 import { customChainWorkload, lastVoteOf, withCustomChains } from '../object/with-custom-chains.ts'
 import { withDuties, withValidators } from '../object/with-validators.ts'
@@ -95,21 +95,30 @@ function partsOf(name: string, component: Component, stack: Stack, described: St
     return caddy ? [{ name, needs: [], body: caddy, workload }] : []
   }
   const { body, workload } = formOf(originalNameOf(stack, name), component, stack)
+  const drainSeconds = savingSeconds(described, name)
   return [
     {
       name,
       needs: [],
       body: {
-        ...withOwnSettings(body, component, {
-          drainSeconds: nodeDrainSeconds(described, name),
-          ...stack.localPods?.[name],
-        }),
+        ...withOwnSettings(body, component, { drainSeconds, ...stack.localPods?.[name] }),
         ...watchedWorkOf(described, name),
         lastVote: lastVoteOf(described, name),
       },
-      workload: { ...withDuties(workload, described, name), ...customChainWorkload(described, name) },
+      workload: {
+        ...withDuties(workload, described, name),
+        ...turnoverOf(drainSeconds),
+        ...customChainWorkload(described, name),
+      },
     },
   ]
+}
+
+const usualStartSeconds = 60
+
+/** The gate of a new version also waits while the old one saves its data. */
+function turnoverOf(drainSeconds: number | undefined): Pick<Workload, 'turnoverMs'> {
+  return drainSeconds === undefined ? {} : { turnoverMs: (drainSeconds + usualStartSeconds) * 1_000 }
 }
 
 /** Commands and data directories know a service of compose by its name, as they know a component. */

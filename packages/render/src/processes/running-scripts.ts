@@ -7,12 +7,12 @@ import type { Rendered } from '@windlass/target/resource'
 import { changesDrainSeconds } from '../drain-seconds.ts'
 import { renderProcesses } from './render-processes.ts'
 
-/** The components whose processes depend on the version of Windlass: nodes of other programs, validators, Caddy and PostgreSQL. */
+/** The components whose processes depend on the version of Windlass: nodes of other programs, validators, Caddy and databases. */
 function scriptedComponents({ components }: Stack): readonly string[] {
   return Object.entries(components).flatMap(([name, component]) =>
     component.kind === 'validator' ||
     component.kind === 'ingress' ||
-    (component.kind === 'database' && component.preset) ||
+    component.kind === 'database' ||
     (component.kind === 'chain' && (component.beacon || component.facts))
       ? name
       : [],
@@ -35,16 +35,21 @@ export function renderWithRunningScripts(
   const resources = rendered.resources.map((resource) => {
     const former = running.rendered.resources.find(({ id }) => id === resource.id)?.body as ProcessSet | undefined
     const set = resource.body as ProcessSet
+    if (!former || !scripted.includes(resource.component) || !before.has(resource.digest)) return resource
+    const component = stack.components[resource.component]
+    const { stopGraceMs } = changesDrainSeconds(stored, stack, resource.component) ? set : former
+    if (component?.kind === 'database' && !component.preset) {
+      const body = { ...set, stopGraceMs }
+      return { ...resource, body, digest: digestOf(body) }
+    }
     // An earlier Windlass (up to format 5) started a validator with a remote signer without a script.
-    const isSame = former?.program === set.program || stack.components[resource.component]?.kind === 'validator'
-    if (!former || !isSame || !scripted.includes(resource.component) || !before.has(resource.digest)) return resource
-    if (stack.components[resource.component]?.kind === 'ingress') {
+    if (former.program !== set.program && component?.kind !== 'validator') return resource
+    if (component?.kind === 'ingress') {
       // The Caddy of an earlier version (up to format 5) probes replicas itself, so it must follow a change of their probes.
       if (probesIn(rendered, resource.needs) !== probesIn(running.rendered, resource.needs)) return resource
       const body = { ...set, config: former.config }
       return { ...resource, body, digest: digestOf(body) }
     }
-    const { stopGraceMs } = changesDrainSeconds(stored, stack, resource.component) ? set : former
     const body = {
       ...set,
       program: former.program,

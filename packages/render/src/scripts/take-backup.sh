@@ -133,6 +133,42 @@ copy_volume() {
     "$(printf '"volumes":[{"name":"data","persistentVolumeClaim":{"claimName":"%s"}}],"affinity":{"podAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":[%s]}}' "$claim" "$beside")"
 }
 
+# Prints CLAIM=TIME for the claim of each replica. A restore, an undo and a start on empty data all create the claim again.
+claim_times() {
+  for replica in $BACKUP_REPLICAS; do
+    kubectl get persistentvolumeclaims --field-selector "metadata.name=${BACKUP_VOLUME:-data}-$replica" \
+      -o jsonpath='{range .items[*]}{.metadata.name}={.metadata.creationTimestamp} {end}'
+  done
+}
+
+# Each snapshot records the claims of its time, so that a break is still known after the next one.
+take_snapshots() {
+  claims=$(claim_times)
+  kubectl annotate --local -f "$files/snapshots.json" "windlass.dev/claims=$claims" -o json |
+    kubectl create --validate=false -f - -o name
+}
+
+# last_before_breaks TABLE: prints the last usable snapshot from before each claim, unless it is more than a year old.
+# shellcheck disable=SC3012 # Every sh that an image has compares text with < and >.
+last_before_breaks() {
+  oldest=$(date -u -d "@$(($(date +%s) - 366 * 86400))" +%FT%TZ)
+  for created in $(echo "$1" | cut -d ' ' -f 5- | tr ' ' '\n' | sort -u); do
+    echo "$1" | while read -r name time claim state _; do
+      if [ "$claim $state" = "${created%=*} ready=true" ] && [ "$time" \> "$oldest" ] && [ "$time" \< "${created#*=}" ]; then
+        echo "$name"
+      fi
+    done | tail -n 1
+  done
+}
+
+delete_old_snapshots() {
+  row='{.metadata.name} {.metadata.creationTimestamp} {.spec.source.persistentVolumeClaimName} ready={.status.readyToUse}'
+  table=$(kubectl get volumesnapshots -l "$BACKUP_SELECTOR" --sort-by=.metadata.creationTimestamp \
+    -o jsonpath="{range .items[*]}$row {.metadata.annotations.windlass\.dev/claims}{\"\\n\"}{end}")
+  spared=$(last_before_breaks "$table")
+  echo "$table" | head -n "-$BACKUP_KEEP_SNAPSHOTS" | cut -d ' ' -f 1 | grep -vxF "${spared:-/}" | xargs -r kubectl delete volumesnapshots
+}
+
 trap release EXIT
 trap 'exit 143' TERM
 call before
@@ -141,7 +177,7 @@ if [ ! -e "$files/snapshots.json" ]; then
   release
   exit
 fi
-taken=$(kubectl create --validate=false -f "$files/snapshots.json" -o name)
+taken=$(take_snapshots)
 [ ! -e "$files/after-000" ] || until_snapshots '{.status.creationTime}'
 release
 until_snapshots '{.status.readyToUse}=true'
@@ -149,5 +185,4 @@ until_snapshots '{.status.readyToUse}=true'
 if [ -n "${BACKUP_COPY_JOB-}" ] && [ "$*" != quick ]; then
   for snapshot in $taken; do copy_snapshot "$snapshot"; done
 fi
-all=$(kubectl get volumesnapshots -l "$BACKUP_SELECTOR" --sort-by=.metadata.creationTimestamp -o name)
-echo "$all" | head -n "-$BACKUP_KEEP_SNAPSHOTS" | xargs -r kubectl delete
+delete_old_snapshots

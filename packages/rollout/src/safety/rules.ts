@@ -72,13 +72,13 @@ export const rules: { [Kind in Risk['kind']]: Rule<Kind> } = {
       yield { kind: 'outsider', holder, ...outsider, isWarning: runsAlready }
   },
 
-  /** A signer must not be scaled up, because the added replicas would get the same secrets. */
+  /** A signer must not be scaled up, because the added replicas would get the same secrets, unless each is known to have another key. */
   *'more-replicas'(holder, plan, situation) {
     if (!plan.starts(holder) || !mayHaveVoted(holder) || holder.signs !== 'yes') return
     const before = formerSelf(situation, holder)
-    if (before === undefined && holder.isChain) return
+    if (holder.isChain && (before === undefined || new Set(holder.keys).size >= holder.replicas)) return
     if (holder.replicas > (before?.replicas || 1))
-      yield { kind: 'more-replicas', holder, isWarning: holder.isChain || before === undefined }
+      yield { kind: 'more-replicas', holder, isWarning: before === undefined }
   },
 
   /** A program that loads its key without a visible secret or mount must not be started again under a second name. */

@@ -14,13 +14,12 @@ import { eachComponent, type Findings, graded, type System } from './system.ts'
 const refusal = (path: Path, message: string, hint: string): StackFinding => ({ path, at: 'key', message, hint })
 
 /** Backups on one machine are made by the watcher. Without one they have no effect, which is reported elsewhere. */
-export const checkLocalBackups = eachComponent(({ draft, system }) => {
-  if ([...system.drafts.values()].some(({ kind }) => kind === 'watcher'))
-    return backupsIn(draft).map((one) => checkLocalBackup(draft, one))
-  return draft.kind === 'compose' && backupsIn(draft).length > 0
-    ? refusal(['backups'], 'needs a watcher, which takes the backups', 'Add a component of kind watcher.')
-    : []
-})
+export const checkLocalBackups = eachComponent(({ draft, system }) =>
+  // Without a watcher, `unusableBackups` reports the backup as a whole.
+  [...system.drafts.values()].some(({ kind }) => kind === 'watcher')
+    ? backupsIn(draft).map((one) => checkLocalBackup(draft, one))
+    : [],
+)
 
 function checkLocalBackup(draft: Draft, { backup, path }: DescribedBackup): Findings {
   if (backup.method === 'archive' || backup.copies === undefined)
@@ -70,7 +69,7 @@ function checkConsistency(
   { before, stop }: Exclude<Backup, { method: 'archive' }>,
   path: Path,
 ): Findings {
-  if (stop) return []
+  if (stop || before?.length === 0) return []
   const forDatabases = draft.kind === 'chain' ? '' : 'For a database, set a `preset`, or `dump` and `load`. '
   if (before !== undefined) {
     const message = 'the copy is consistent only if this blocks all writes; a restore loads no dump that it writes'

@@ -35,8 +35,11 @@ export const adoptedChainSchema = z
 export type AdoptedChain = z.infer<typeof adoptedChainSchema>
 
 export const adoptedVoteSchema = containerPathSchema
+  .or(z.literal(false))
   .optional()
-  .describe('File with the last vote, in the container; a node does not start while it is missing or older')
+  .describe(
+    'File with the last vote, in the container of a node, which does not start while it is missing or older; a new CometBFT signer needs it, or false',
+  )
 
 const statefulSetChainSchema = adoptedChainSchema
   .safeExtend({

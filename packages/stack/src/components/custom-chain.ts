@@ -69,8 +69,11 @@ export const customChainFields = {
       (path) => containerPathSchema.safeParse(`/${path}`).success,
       'expected a path inside the data of a node, such as data/priv_validator_state.json',
     )
+    .or(z.literal(false))
     .optional()
-    .describe('File with the last vote, in the data of a node; the node does not start while it is missing or older'),
+    .describe(
+      'File with the last vote, in the data of a node, which does not start while it is missing or older; a new CometBFT signer needs it, or false',
+    ),
   ownFiles: ownFilesSchema,
   metrics: metricsSchema.optional(),
   ...servingProgramFields,

@@ -1,5 +1,5 @@
 import type { NodeFiles } from '@windlass/data/data-task'
-import type { AdoptedChain } from '../components/adopted-chain.ts'
+import type { AdoptedChain, StatefulSetChain } from '../components/adopted-chain.ts'
 import { nameFrom } from '../components/name.ts'
 import { beaconOwnFiles, cometbftOptionalDirectories, presetOwnFiles } from '../components/settings/own-files.ts'
 import type { Stack } from '../stack.ts'
@@ -16,21 +16,25 @@ export function nodeFilesOf({ components }: Stack, name: string): DescribedFiles
   const chain = components[name]
   if (chain?.kind === 'chain') {
     const { facts, ownFiles, lastVote, client } = chain
-    if (facts !== undefined) return filesOf({ facts, ownFiles }, lastVote && `/${lastVote}`)
+    if (facts !== undefined) return filesOf({ facts, ownFiles }, lastVote ? `/${lastVote}` : undefined)
     return client === 'windlass' ? { own: ['*.key'], votes: [], isListed: true } : ethereumFiles()
   }
   for (const component of Object.values(components)) {
     if (component.kind === 'compose') {
       const [, nodes] = Object.entries(component.chains).find(([key]) => nameFrom(key) === name) ?? []
-      if (nodes) return filesOf(nodes, nodes.lastVote?.split('/').at(-1))
+      if (nodes) return filesOf(nodes, voteFileOf(nodes))
     }
     if (component.kind !== 'manifests' && component.kind !== 'chart') continue
     for (const [key, nodes] of Object.entries(component.chains ?? {})) {
-      if (key === name) return filesOf(nodes, nodes.lastVote?.split('/').at(-1))
+      if (key === name) return filesOf(nodes, voteFileOf(nodes))
       if (nodes.beacon?.statefulSet === name) return ethereumFiles(nodes.ownFiles)
     }
   }
   return undefined
+}
+
+function voteFileOf({ lastVote }: Pick<StatefulSetChain, 'lastVote'>): string | undefined {
+  return lastVote ? lastVote.split('/').at(-1) : undefined
 }
 
 function ethereumFiles(listed: readonly string[] = []): DescribedFiles {

@@ -3,6 +3,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { systemCode } from '@windlass/errors/describe-error'
 import { z } from 'zod'
 import { followerFindings } from '../checks/followers.ts'
+import { unusableBackups } from '../checks/unusable-backups.ts'
 import { type Ci, ciSchema } from '../ci.ts'
 import { isComponentKind } from '../component.ts'
 import { nameSchema } from '../components/name.ts'
@@ -11,6 +12,8 @@ import { composeDescription, isComposeText } from '../compose/compose-descriptio
 import { evictionNotes } from '../derived/detector-notes.ts'
 import { lostRecipients, mistypedRecipients, recipientWarning } from '../derived/fee-recipients.ts'
 import { unwrittenSettings } from '../derived/running-defaults.ts'
+import { savesAtStop } from '../derived/stop-time.ts'
+import { unguardedSigners, unguardedSignerWarning } from '../derived/unguarded-signers.ts'
 import { descriptionSchema } from '../description.ts'
 import { tierOf } from '../environment.ts'
 import { alternatives, type StackFinding } from '../finding.ts'
@@ -42,6 +45,8 @@ export interface LoadOptions {
   readonly exists?: (path: string) => boolean
   /** Without this function, a validator has only the keys that it lists. */
   readonly readJsonFiles?: ReadJsonFiles
+  /** Whether the file only names a stack that may already run. Errors that hold back nothing but a deploy are then left out. */
+  readonly isOperated?: boolean | undefined
   readonly signal?: AbortSignal
 }
 
@@ -282,6 +287,8 @@ function assemble(source: Source, placeName: string, options: LoadOptions) {
         ...(stack && ![...findings, ...external.findings].some(({ severity = 'error' }) => severity === 'error')
           ? followerFindings(stack)
           : []),
+        ...(stack && !options.isOperated ? unusableBackups(stack) : []),
+        ...(stack ? unguardedSigners(stack).map(unguardedSignerWarning) : []),
         ...(stack ? clusterFindings(source.value, stack) : []),
       ].map((finding) =>
         finding.path[0] === 'components' ? { ...finding, path: merged.placeOf(finding.path) } : finding,
@@ -295,16 +302,14 @@ function assemble(source: Source, placeName: string, options: LoadOptions) {
 
 /**
  * Returns what the file sets of the pods of its enabled components, where the default differs from that of the schema: on a local
- * target, and for the time that a custom chain gets to stop.
+ * target, and for the time that a database or a custom chain gets to stop.
  */
 function writtenPods(written: Readonly<Record<string, unknown>>, components: Stack['components'], isLocal: boolean) {
   const pods = Object.keys(components).map(
     (name) => [name, localPodSchema.parse(recordAt(written, [name, 'pod']))] as const,
   )
   const isUsed = ([name, pod]: (typeof pods)[number]) =>
-    isLocal
-      ? Object.keys(pod).length > 0
-      : Object(components[name]).facts !== undefined && pod.drainSeconds !== undefined
+    isLocal ? Object.keys(pod).length > 0 : savesAtStop(components[name]) && pod.drainSeconds !== undefined
   return Object.fromEntries(pods.filter(isUsed))
 }
 

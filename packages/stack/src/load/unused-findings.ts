@@ -47,20 +47,13 @@ export function unusedFindings(options: {
       const there = Object.assign({}, component, other.target === target ? {} : form, ofBroker)
       return !unusedSettings(there, written, other.target).some((one) => formatPath(one) === formatPath(path))
     })
-  // A backup that was written for this environment is expected to run here.
-  const isOwnBackup = ({ name, path }: (typeof unused)[number]) =>
-    formatPath(path) === 'backup' && here.placeOf(['components', name, ...path])[0] === 'environments'
-  const noted = unused.filter((one) => isUsedElsewhere(one) && !isOwnBackup(one))
+  const noted = unused.filter(isUsedElsewhere)
   const ofEnvironment = ['environments', environment]
   return {
     warnings: [
       ...unused
         .filter((one) => !noted.includes(one))
-        .map((one): StackFinding => {
-          const warning = warningAt(here.placeOf(['components', one.name, ...one.path]), target)
-          // Version 0.4.0 accepted such a backup under `check --strict`.
-          return isUsedElsewhere(one) ? { ...warning, isNote: true } : warning
-        }),
+        .map((one) => warningAt(here.placeOf(['components', one.name, ...one.path]), target)),
       ...unusedEnvironmentSettings(valueAt(description, ofEnvironment), target).map((path) =>
         warningAt([...ofEnvironment, ...path], target),
       ),
@@ -80,7 +73,6 @@ export function unusedFindings(options: {
 function warningAt(path: Path, target: StackTarget): StackFinding {
   const message = `has no effect on ${target === 'local' ? 'this component on one machine' : 'Kubernetes'}`
   const hints: Readonly<Record<string, string>> = {
-    backup: 'No backup is made. Add a component of kind watcher, which makes them.',
     rerunOn:
       'Every change to the job or its image runs it again. A deploy with --keep-outputs spares a job with outputs.',
     schedule: 'The job runs once for each change. Add a component of kind watcher, and it follows its schedule.',
@@ -91,7 +83,7 @@ function warningAt(path: Path, target: StackTarget): StackFinding {
 function noteOn(settings: readonly string[], placeName: string): string {
   const names = [...new Set(settings)]
   // What protects data comes first.
-  const rank = (name: string) => ['rerunOn', 'backup'].indexOf(name)
+  const rank = (name: string) => Number(name === 'rerunOn')
   const shown = names.toSorted((a, b) => rank(b) - rank(a)).slice(0, shownSettings)
   const more = names.length > shown.length ? ` and ${names.length - shown.length} more` : ''
   return `No effect in ${placeName}, only in other environments: ${shown.join(', ')}${more}.`

@@ -17,8 +17,8 @@ const ofClusters = paths(
 const ofThisMachine = paths(
   'run directory files prepare shared keepsFiles rerunOn replace stopSignal publish listen p2pHost healthChecks graceful backup.stop backup.offlineLoad beacon.run network.files',
 )
-/** On one machine, schedules and backups need a watcher. */
-const ofWatchers = paths('backup schedule')
+/** On one machine, a schedule needs a watcher. */
+const ofWatchers = paths('schedule')
 const ofBackupPods = paths('backup.image backup.snapshotClass backup.copies.class backup.copies.image')
 
 const environmentOfClusters = paths(

@@ -13,6 +13,7 @@ import { composeStack, namedComposeSource } from '../load/compose-flags.ts'
 import { readComposeProjects } from '../load/compose-projects.ts'
 import { stackFiles } from '../load/text-file.ts'
 import { type DescribedSource, yamlOf } from './describe-source.ts'
+import { lastVoteIn, lastVoteRemark } from './last-vote.ts'
 
 /** Describes compose files, with the nodes in them, for a stack file in `directory`; undefined if the paths are none. */
 export async function describeCompose(
@@ -41,6 +42,7 @@ export async function describeCompose(
       facts: node.facts,
       port: port ?? node.ports[0],
       quorum: node.follows ? 'none' : undefined,
+      lastVote: node.facts === 'cometbft' ? lastVoteIn(nodes) : undefined,
       services,
     }
     return [[services.length === 1 ? nameFrom(services.join()) : `${nameFrom(basename(image))}-nodes`, entry] as const]
@@ -62,6 +64,7 @@ export async function describeCompose(
         ([name, { services }]) =>
           `The gates of the chain ${name} check ${services.join(', ')}. Check its \`port\`, and set its \`blockSeconds\`.`,
       ),
+      ...chains.flatMap(([name, { lastVote }]) => (lastVote === undefined ? [] : lastVoteRemark(name, lastVote))),
       ...uncheckedContainerAdvice(applications),
       ...composeBackupHints(containers),
       ...(stack ? composeMigrationHints(stack) : []),

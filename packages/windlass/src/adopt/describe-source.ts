@@ -16,6 +16,7 @@ import { usageError } from '../command.ts'
 import { migrationHints } from '../compose/migration-hints.ts'
 import { readManifestFiles } from '../load/manifest-files.ts'
 import { usualCapabilities } from '../load/render-charts.ts'
+import { lastVoteRemark } from './last-vote.ts'
 
 /** A description for files that exist already. */
 export interface DescribedSource {
@@ -183,10 +184,13 @@ function chainsIn(objects: readonly ChartObject[]) {
       facts: node.facts,
       port: port ?? node.ports[0],
       quorum: node.follows ? 'none' : undefined,
+      // The guard would restart the pods, which an adoption must not do.
+      lastVote: node.facts === 'cometbft' ? false : undefined,
       beacon: isPair ? { statefulSet: only.name, port: only.port } : undefined,
     }
     const quorum = node.follows ? ', and `quorum` if these nodes make the blocks' : ''
     remarks.push(`${name} runs ${image}, and gets the gates of a chain. Set its \`blockSeconds\`${quorum}.`)
+    if (node.facts === 'cometbft') remarks.push(lastVoteRemark(name, false))
   }
   if (found.length === 0)
     remarks.push('No image of a known node was found. Name the StatefulSets of nodes under `chains`.')

@@ -35,7 +35,7 @@ export type DeployArguments = DeployFlags & DescriptionFlags & { readonly file: 
 
 /** Deploys a description, or keeps the previous release if that fails. With `dryRun` it only shows the plan. */
 export async function deploy(options: DeployArguments, context: CommandContext): Promise<CommandResult> {
-  const loaded = await loadWanted(options, context)
+  const loaded = await loadWanted({ ...options, isToDeploy: true }, context)
   await using target = await openTarget(loaded.stack, context)
   const command = options.dryRun === true ? 'plan' : 'deploy'
   sayTarget(target, context, command, options.file ?? loaded.stack.name)

@@ -59,7 +59,7 @@ const order: readonly CheckResult['state'][] = ['fail', 'confirm', 'confirmed', 
 
 /** Runs the checks before a release takes real traffic. The exit code is 0 only if no check is left open. */
 export async function goLive(options: GoLiveFlags, context: CommandContext): Promise<CommandResult> {
-  const { stack } = await loadWanted(options, context)
+  const { stack } = await loadWanted({ ...options, isToDeploy: true }, context)
   return (stack.target === 'local' ? onServer : onCluster)(stack, options, context)
 }
 

@@ -40,7 +40,7 @@ export async function preflight(options: PreflightFlags, context: CommandContext
   const source = await requiredSource(options.file, context)
   // Without a stack file, the last release may decide which compose files are read, as it does for a deploy.
   const file = options.file ?? stackFileHere(context)
-  const { stack: described, warnings, setsPreflight } = await loadWanted(options, context)
+  const { stack: described, warnings, setsPreflight } = await loadWanted({ ...options, isToDeploy: true }, context)
   const stack = pinImages({
     stack: described,
     references: options.image ?? [],

@@ -53,7 +53,7 @@ export async function up(flags: UpFlags, context: CommandContext): Promise<Comma
     if (described) await chooseFreePorts(described.stack, openLocal(context), interruption.drain)
   }
   const file = options.file ?? stackFileHere(context)
-  const { stack, warnings, omissions } = await loadWanted(options, context)
+  const { stack, warnings, omissions } = await loadWanted({ ...options, isToDeploy: true }, context)
   if (stack.target !== 'local') throw notHere(stack)
   await using target = openLocal(context, stack.timeouts)
   const watchCode = async () => (options.watch ? target.watchCode(file && resolve(context.directory, file)) : undefined)

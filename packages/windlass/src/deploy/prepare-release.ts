@@ -17,6 +17,7 @@ import { sayLines, sayWarningLines } from '../reporters/warning-lines.ts'
 import { secretVariables } from '../target/env-files.ts'
 import { checkControllerPods } from './check-controller-pods.ts'
 import { keepClientDefaults } from './client-defaults.ts'
+import { refuseCutSecrets } from './cut-secrets.ts'
 import type { DeployOptions } from './deploy-options.ts'
 import { outdatedCaches } from './outdated-pods.ts'
 import { startRulesOf } from './start-rules.ts'
@@ -58,6 +59,7 @@ export async function prepareRelease(options: DeployOptions): Promise<PreparedRe
     dropsWrites: flags.forceConflicts,
   }
   const prepared = await target.prepare(rendered, { missing, code, only: options.only, signal })
+  await refuseCutSecrets(options, prepared)
   const unused =
     isLocal && isWholeFile ? await unusedVariables(stack, context, { records: target.records, signal }) : undefined
   return {

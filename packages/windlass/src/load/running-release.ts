@@ -48,7 +48,8 @@ async function requireLocalEnvironment(context: CommandContext): Promise<void> {
   const path = existsSync(join(context.home, 'records')) ? undefined : stackFileHere(context)
   if (path === undefined) return
   const { loadEveryStack } = await import('@windlass/stack/load-stack')
-  const loaded = await loadEveryStack({ path, readFile: stackFiles.readFile, signal: context.interruption.drain })
+  const signal = context.interruption.drain
+  const loaded = await loadEveryStack({ path, readFile: stackFiles.readFile, signal, isOperated: true })
   if (!loaded.ok || loaded.stacks.some(({ target }) => target === 'local')) return
   const flags = new Set(loaded.stacks.map(({ environment }) => `--env ${environment}`))
   throw usageError(`${path} has no environment on this machine.`, `Choose one: ${[...flags].join(', ')}.`)

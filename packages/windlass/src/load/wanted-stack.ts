@@ -31,6 +31,8 @@ interface WantedFlags extends ComposeFlags {
   readonly file: string | undefined
   /** Whether the sources that the file names may be missing. A running release has its code already. */
   readonly isSourceOptional?: boolean
+  /** Whether the command deploys the file, or checks whether it can. Other commands only operate what already runs. */
+  readonly isToDeploy?: boolean
 }
 
 /**
@@ -67,13 +69,14 @@ export async function loadDescribed(flags: WantedFlags, context: CommandContext)
   if (path === undefined) return undefined
   const signal = context.interruption.drain
   const { loadStack } = await import('@windlass/stack/load-stack')
-  const loaded = await loadStack({ path, ...stackFiles, signal, environment: env })
+  const options = { path, signal, environment: env, isOperated: !flags.isToDeploy }
+  const loaded = await loadStack({ ...options, ...stackFiles })
   if (loaded.ok) {
     refuseComposeFlags(flags, loaded.stack)
     return loaded
   }
   if (!flags.isSourceOptional) throw invalidStack(loaded.problems)
-  const withoutSources = await loadStack({ path, readFile: stackFiles.readFile, signal, environment: env })
+  const withoutSources = await loadStack({ ...options, readFile: stackFiles.readFile })
   if (!withoutSources.ok) throw invalidStack(loaded.problems)
   return withoutSources
 }

@@ -50,7 +50,7 @@ export async function scannedDetector(
 
 /** A scan starts nothing, so the programs that the file names may be missing. */
 async function readStack(path: string, environment: string | undefined, signal: AbortSignal): Promise<Stack> {
-  const options = { path, readFile: stackFiles.readFile, signal, environment }
+  const options = { path, readFile: stackFiles.readFile, signal, environment, isOperated: true }
   const local = await loadStack({ ...options, environment: environment ?? defaultEnvironment })
   const loaded = local.ok ? local : await loadStack({ ...options, unnamed: 'first' })
   if (!loaded.ok) throw invalidStack(loaded.problems)

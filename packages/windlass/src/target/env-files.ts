@@ -7,7 +7,7 @@ import { findStackFile } from './home.ts'
 
 export type EnvFileContext = Pick<CommandContext, 'home' | 'directory' | 'environment' | 'stackFile' | 'envFiles'>
 
-const emptyFile: EnvFile = { values: {}, ambiguous: [] }
+const emptyFile: EnvFile = { values: {}, ambiguous: [], cutShort: [] }
 
 /** A pipe, as in `--env-file <(sops -d secrets.env)`, can be read only once. */
 const pipes = new Map<string, Buffer>()
@@ -28,9 +28,10 @@ export function explicitVariables({ directory, envFiles }: EnvFileContext): EnvF
     }
   })
   return files?.reduce(
-    (earlier, { values, ambiguous }) => ({
+    (earlier, { values, ambiguous, cutShort }) => ({
       values: { ...earlier.values, ...values },
       ambiguous: [...earlier.ambiguous.filter((name) => !(name in values)), ...ambiguous],
+      cutShort: [...earlier.cutShort.filter((name) => !(name in values)), ...cutShort],
     }),
     emptyFile,
   )
@@ -61,6 +62,16 @@ export function foundVariables(context: EnvFileContext): EnvFile {
 
 /** Returns the variables in which declared secrets are looked up. The shell wins. Never pass them to a program. */
 export function secretVariables(context: EnvFileContext, target: 'local' | 'cluster'): NodeJS.ProcessEnv {
-  const ofFiles = explicitVariables(context) ?? (target === 'local' ? foundVariables(context) : emptyFile)
-  return { ...ofFiles.values, ...Object.fromEntries(Object.entries(context.environment).filter(([, value]) => value)) }
+  const ofShell = Object.entries(context.environment).filter(([, value]) => value)
+  return { ...secretFile(context, target).values, ...Object.fromEntries(ofShell) }
+}
+
+/** Returns the values that a `#` cuts short in the files that supply secrets, by their variables. */
+export function cutValues(context: EnvFileContext, target: 'local' | 'cluster'): ReadonlyMap<string, string> {
+  const { values, cutShort } = secretFile(context, target)
+  return new Map(cutShort.filter((name) => !context.environment[name]).map((name) => [name, values[name] ?? '']))
+}
+
+function secretFile(context: EnvFileContext, target: 'local' | 'cluster'): EnvFile {
+  return explicitVariables(context) ?? (target === 'local' ? foundVariables(context) : emptyFile)
 }

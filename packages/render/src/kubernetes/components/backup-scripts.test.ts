@@ -132,7 +132,7 @@ async function takeBackup(backup: object, { waits = 0, restoreSize = '1Gi' }) {
   const kubectl = `#!/bin/sh
 echo "$*" >>"$HOME/calls"
 case $* in
-create*snapshots.json*) echo volumesnapshot/one ;;
+create*name) cat >/dev/null; echo volumesnapshot/one ;;
 wait*) read -r waits <"$HOME/waits"; echo $((waits + 1)) >"$HOME/waits"; [ "$waits" -ge ${waits} ] ;;
 *restoreSize*) echo data-shop-db-0 one 2024-03-01T12:00:00Z ${restoreSize} ;;
 get\\ job*conditions*) echo Complete ;;

@@ -22,11 +22,11 @@ export type ScriptedBackup = Exclude<Backup, { method: 'archive' }>
 /** Rights on the Kubernetes API that the script needs: to take snapshots, to start copies, and to call the replicas. */
 export function scriptRights({ method, copies, before, after }: ScriptedBackup): Pod['rights'] {
   const hasCopies = copies !== undefined
-  const isCalled = before !== undefined || after !== undefined
+  const isCalled = Boolean(before?.length) || after !== undefined
   const rights = [
     [method === 'snapshot', 'snapshot.storage.k8s.io', 'volumesnapshots', 'create', 'delete', 'get', 'list', 'watch'],
     [hasCopies, '', 'podtemplates', 'get'],
-    [hasCopies, '', 'persistentvolumeclaims', 'list'],
+    [true, '', 'persistentvolumeclaims', 'list'],
     [hasCopies, 'batch', 'jobs', 'create', 'delete', 'get'],
     [hasCopies, '', 'pods', 'get', 'list'],
     [hasCopies, '', 'pods/log', 'get'],

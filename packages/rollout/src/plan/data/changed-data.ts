@@ -79,7 +79,9 @@ function ownChange(
   const { rendered, description } = wanted
   if (kind === 'declared') return likely('its new version may migrate its data')
   if (kind !== 'chain')
-    return isProcessSet(resource.id) ? { why: otherProgram, isLikely: false, deservesBackup: false } : undefined
+    return kind === 'store' || isProcessSet(resource.id)
+      ? { why: otherProgram, isLikely: false, deservesBackup: false }
+      : undefined
   const { custom, source } = chainGateOf(rendered.workloads.find((one) => one.resource === resource.id)) ?? {}
   // Windlass's own node reads the data of its other versions.
   if (custom === undefined && source === undefined) return undefined

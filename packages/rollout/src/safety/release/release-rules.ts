@@ -20,6 +20,7 @@ import {
   upgradeIsStillDue,
 } from './halt-rules.ts'
 import { imagesExist } from './image-rule.ts'
+import { lastVoteRule } from './last-vote-rule.ts'
 import { oldVersionFitsData } from './migrated-data-rule.ts'
 import { mountsStay } from './moved-mounts.ts'
 import { renameRule, sameStackRule } from './name-rules.ts'
@@ -49,6 +50,7 @@ const stackRules: readonly StackRule[] = [
   unusedConsensus,
   upgradedProgramRule,
   newProgramRule,
+  lastVoteRule,
   addressRule,
   recipientRule,
   passwordRule,

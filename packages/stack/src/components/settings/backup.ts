@@ -70,7 +70,12 @@ const copying = {
     .min(1)
     .default(defaultBackupImage)
     .describe('Image with sh and kubectl, which requests the snapshots; an environment with `registry` builds its own'),
-  before: command.describe('Command that runs in each replica before its volume is read: a flush or a lock'),
+  before: z
+    .array(z.string().min(1))
+    .optional()
+    .describe(
+      'Command that runs in each replica before its volume is read: a flush or a lock; [] if the files are safe to copy in use',
+    ),
   after: command.describe('Command that runs in each replica afterwards, even if the backup failed'),
   stop: z
     .boolean()

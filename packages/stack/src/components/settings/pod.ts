@@ -90,7 +90,7 @@ export const podSchema = z
       .max(daySeconds)
       .default(30)
       .describe(
-        'Time to shut down before the process is killed; 300 for a custom chain, and 10 for a program on one machine',
+        'Time to shut down before the process is killed; 300 for a database or a custom chain, and 10 for another program on one machine',
       ),
     startupSeconds: z
       .int()

@@ -110,7 +110,7 @@ async function deployChanges(
   context: CommandContext,
 ): Promise<readonly string[]> {
   try {
-    const { stack } = await loadWanted(options, context)
+    const { stack } = await loadWanted({ ...options, isToDeploy: true }, context)
     const intent = { kind: 'deploy' } as const
     const result = await deployFile({ stack, target, command: 'up', intent, flags: options, context })
     const isOvertaken =

@@ -80,17 +80,22 @@ export async function planBackups(given: ReleaseFacts): Promise<BackupPlan | und
 async function timingOf(facts: Facts, backup: ChangedStore): Promise<BackupTiming> {
   const { change, backedUp } = backup
   if (await hasRecentBackup(facts, backup)) return 'recent'
-  const isDatabaseDump = backedUp.stopsReplicas === false && change.migrators.every(({ kind }) => kind === 'store')
-  if (!change.isLikely && !isDatabaseDump && backedUp.places[0] !== 'snapshot') return 'costly'
-  if (canBackUpNow(facts, backedUp)) return 'first'
+  const isLiveDatabase = !backedUp.stopsReplicas && change.migrators.every(({ kind }) => kind === 'store')
+  if (!change.isLikely && !isLiveDatabase && backedUp.places[0] !== 'snapshot') return 'costly'
+  if (canBackUpNow(facts, backedUp, isLiveDatabase)) return 'first'
   return stepPlaceOf(facts.plan, backup) && canBackUpInPlan(facts, backedUp) ? 'step' : 'impossible'
 }
 
-/** A backup that stops nothing on one machine asks the running program, unless a user has stopped that. */
-function canBackUpNow({ observation }: Facts, { resource, stopsReplicas }: BackedUpComponent): boolean {
+/**
+ * A backup that stops nothing on one machine asks the running program, unless a user has stopped that. So may that of a database
+ * in a cluster, and its failure must not hold back the image that repairs the database.
+ */
+function canBackUpNow({ observation }: Facts, backedUp: BackedUpComponent, isLiveDatabase: boolean): boolean {
+  const { resource, stopsReplicas } = backedUp
   const observed = observation.resources.find(({ id }) => id === resource)
   if (observed === undefined) return false
-  return stopsReplicas !== false || observed.stopped !== undefined || observed.replicas.some(serves)
+  if (stopsReplicas === undefined) return !isLiveDatabase || observed.replicas.some(serves)
+  return stopsReplicas || observed.stopped !== undefined || observed.replicas.some(serves)
 }
 
 /** A cluster must apply the objects of a backup first, which the plan may do only later. */
