@@ -4,7 +4,7 @@ const origins: Readonly<Record<DailyLimit['origin'], string>> = {
   set: 'set by dailyLimit',
   record: 'twice its second highest day',
   recipient: 'five times its record for one recipient',
-  balance: 'half of its real balance',
+  balance: 'most of its real balance',
   floor: 'the floor',
 }
 
@@ -19,7 +19,11 @@ export function limitText(limit: DailyLimit): string {
   return `${limitAmountText(limit)} (${origins[limit.origin]}${date})`
 }
 
-const counted: Partial<Record<DailyLimit['origin'], string>> = { set: 'others', recipient: 'one new recipient' }
+const counted: Partial<Record<DailyLimit['origin'], string>> = {
+  set: 'others',
+  recipient: 'one new recipient',
+  balance: 'one new recipient',
+}
 
 /** Lists the limits of an address, each with the payments that it counts. */
 export function limitsText({ limits }: Pick<AddressLimits, 'limits'>): string {

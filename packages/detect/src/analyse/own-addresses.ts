@@ -1,6 +1,6 @@
 import type { Evidence } from './detectors/detector.ts'
 import type { Finding } from './finding.ts'
-import { type Address, fullAddress, isSameAddress, parseAddress } from './history/address.ts'
+import { type Address, addressKey, fullAddress, isSameAddress, parseAddress } from './history/address.ts'
 import type { ChainEvent } from './history/chain-event.ts'
 import type { Movement } from './history/movement.ts'
 
@@ -9,9 +9,28 @@ export interface NamedAddress {
   readonly name: string
 }
 
-export interface ListedAddress extends NamedAddress {
+/** An entry of `ownAddresses`. All its addresses are one payer. */
+export interface OwnEntry {
+  readonly name: string
+  readonly address: string | readonly string[]
   /** Dollars, or amounts by `usd` and the names of assets. */
   readonly dailyLimit?: number | Readonly<Record<string, number>> | undefined
+}
+
+/** Returns the addresses of an entry in lower case. */
+export function addressesOf({ address }: Pick<OwnEntry, 'address'>): string[] {
+  return [address].flat().map((one) => one.toLowerCase())
+}
+
+/** Returns each address of some entries in lower case, with the name of its entry. */
+export function namedAddressesOf(entries: readonly OwnEntry[] = []): NamedAddress[] {
+  return entries.flatMap((entry) => addressesOf(entry).map((address) => ({ name: entry.name, address })))
+}
+
+/** Returns the limits that the user has set for an entry, by `usd` and the names of assets. */
+export function setLimitsOf(entry: OwnEntry | undefined): Readonly<Record<string, number>> {
+  const limit = entry?.dailyLimit ?? {}
+  return typeof limit === 'number' ? { usd: limit } : limit
 }
 
 interface MonitoredAddress extends NamedAddress {
@@ -24,17 +43,23 @@ export const allOwnAddresses: Address = { head: -2, tail: -2 }
 
 const exploitRules: ReadonlySet<string> = new Set(['flash-loan', 'drained-contract'])
 
-type AddressIndex = ReadonlyMap<number, readonly (Address & Omit<ListedAddress & MonitoredAddress, 'address'>)[]>
+type AddressIndex = ReadonlyMap<number, readonly (Address & Omit<MonitoredAddress, 'address'>)[]>
 
 /** The user's addresses: those listed under `ownAddresses`, and those that monitors watch. */
 export class OwnAddresses {
-  readonly listed: readonly ListedAddress[]
+  readonly entries: readonly OwnEntry[]
+  /** The addresses of all entries. */
+  readonly listed: readonly NamedAddress[]
+  readonly #entriesByAddress: ReadonlyMap<string, readonly { readonly entry: OwnEntry }[]>
   readonly #listed: AddressIndex
   readonly #monitored: AddressIndex
 
-  constructor(listed: readonly ListedAddress[] = [], monitored: readonly MonitoredAddress[] = []) {
-    this.listed = listed
-    this.#listed = indexOf(listed)
+  constructor(entries: readonly OwnEntry[] = [], monitored: readonly MonitoredAddress[] = []) {
+    this.entries = entries
+    this.listed = namedAddressesOf(entries)
+    const pairs = entries.flatMap((entry) => addressesOf(entry).map((address) => ({ entry, address })))
+    this.#entriesByAddress = Map.groupBy(pairs, ({ address }) => addressKey(parseAddress(address)))
+    this.#listed = indexOf(this.listed)
     this.#monitored = indexOf(monitored)
   }
 
@@ -47,11 +72,10 @@ export class OwnAddresses {
     return isIn(this.#listed, address)
   }
 
-  /** Returns the limits that the user has set for an address, by `usd` and the names of assets. */
-  dailyLimitOf(address: Address): Readonly<Record<string, number>> {
-    const entries = this.#listed.get(address.tail)?.filter((one) => isSameAddress(one, address))
-    const limit = entries?.find(({ dailyLimit }) => dailyLimit !== undefined)?.dailyLimit ?? {}
-    return typeof limit === 'number' ? { usd: limit } : limit
+  /** Returns the entry of a listed address. Of several, that is the first one with a limit. */
+  entryOf(address: Address): OwnEntry | undefined {
+    const entries = this.#entriesByAddress.get(addressKey(address))
+    return entries?.find(({ entry }) => entry.dailyLimit !== undefined)?.entry ?? entries?.[0]?.entry
   }
 
   /** Returns whether funds stay with the user. A monitor alone does not show that, since it may watch anyone's address. */
@@ -90,12 +114,11 @@ export class OwnAddresses {
   }
 }
 
-function indexOf(addresses: readonly (ListedAddress & MonitoredAddress)[]): AddressIndex {
-  const parsed = addresses.map(({ address, name, expectedRecipients, dailyLimit }) => ({
+function indexOf(addresses: readonly MonitoredAddress[]): AddressIndex {
+  const parsed = addresses.map(({ address, name, expectedRecipients }) => ({
     ...parseAddress(address),
     name,
     expectedRecipients,
-    dailyLimit,
   }))
   return Map.groupBy(parsed, ({ tail }) => tail)
 }

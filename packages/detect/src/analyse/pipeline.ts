@@ -15,17 +15,13 @@ import { ChainForecast } from './chain-forecast.ts'
 import { isLarge } from './detectors/detector.ts'
 import { ruleNumbers } from './detectors/rule-numbers.ts'
 import { type Finding, modelFinding, type ScoredByModel } from './finding.ts'
-import { limitsInForce } from './habits/daily-limits.ts'
-import { migrateOutflows } from './habits/earlier-outflows.ts'
 import { Habits } from './habits/habits.ts'
 import { aboutRecipient, withLimit } from './habits/limit-alert.ts'
-import { Outflows } from './habits/outflows.ts'
 import { withPayment } from './habits/payments.ts'
-import { UnjudgedAssets } from './habits/unjudged-assets.ts'
-import { type Outflow, type OutflowContext, unusualOutflow } from './habits/unusual-outflow.ts'
+import type { Outflow } from './habits/unusual-outflow.ts'
 import { unusualPayment } from './habits/unusual-payment.ts'
 import { isService } from './history/account.ts'
-import { parseAddress } from './history/address.ts'
+import type { Address } from './history/address.ts'
 import type { Assets, IsStackChain, Token } from './history/assets.ts'
 import { type ChainEvent, chainEventOf } from './history/chain-event.ts'
 import { ChainPrices } from './history/chain-prices.ts'
@@ -36,7 +32,8 @@ import { ownPaymentsIn } from './losses/own-payments.ts'
 import { withMatches } from './monitors/monitor-alert.ts'
 import { type Match, Monitors, type Recovery } from './monitors/monitors.ts'
 import { controlWatches, type Watch } from './monitors/watches.ts'
-import { allOwnAddresses, type ListedAddress, OwnAddresses } from './own-addresses.ts'
+import { allOwnAddresses, OwnAddresses, type OwnEntry } from './own-addresses.ts'
+import { OwnWallets } from './own-wallets.ts'
 import { RankSketch } from './rank-sketch.ts'
 import { Rules } from './rules.ts'
 import { CountedTransactions } from './seeding/counted-transactions.ts'
@@ -81,7 +78,7 @@ export interface PipelineOptions {
   /** Returns the present labels, and the same array as long as nothing changed. */
   readonly labels?: (() => readonly Label[]) | undefined
   /** Addresses of the user, whose alerts come first. */
-  readonly ownAddresses?: readonly ListedAddress[] | undefined
+  readonly ownAddresses?: readonly OwnEntry[] | undefined
   /** Tokens that alerts name and value, besides the common ones. */
   readonly tokens?: readonly Token[] | undefined
   readonly isStackChain?: IsStackChain | undefined
@@ -119,12 +116,10 @@ const maxScoredSuspicion = 20
 export class Pipeline {
   readonly counted: CountedTransactions
   readonly prices: ChainPrices
-  readonly unjudged = new UnjudgedAssets()
+  readonly wallets: OwnWallets
   readonly #state: State
   readonly #own: OwnAddresses
   readonly #habits: Habits
-  /** Absent without listed addresses. */
-  readonly #outflows: Outflows | undefined
   readonly #history: History
   readonly #rules: Rules
   readonly #forecast: ChainForecast
@@ -155,9 +150,7 @@ export class Pipeline {
     this.#rules = new Rules({ state, history: this.#history, records: active, alertsPerDay, own, assets: this.#assets })
     this.#own = own
     this.#habits = new Habits(state, active)
-    const addresses = own.listed.length
-    this.#outflows = addresses > 0 ? new Outflows(state, { addresses, recipients: active }) : undefined
-    if (this.#outflows) migrateOutflows(state, this.#outflows)
+    this.wallets = new OwnWallets({ state, own, rules: this.#rules, recipients: active })
     this.counted = new CountedTransactions(state)
     this.#forecast = new ChainForecast({ state, alertsPerDay, isFile: options.isFinal })
     this.#ranks = Array.from({ length: maxModels }, (_, index) => new RankSketch(state, `model-ranks-${index}`, 1))
@@ -223,8 +216,7 @@ export class Pipeline {
     const unusual = this.#forecast.add(event)
     const deviation = unusual && { ...unusual, attackKind: ruleNumbers[unusual.detector] }
     const paid = ownPaymentsIn(event, party)
-    const addOutflows = () =>
-      this.#addOutflows(event, { onUnjudged: (loss) => this.unjudged.add(loss, this.#assets) }, paid)
+    const addOutflows = () => this.wallets.addOutflows(event, 'live', paid)
     const outflow = teachesNothing ? this.#state.tentatively(addOutflows) : addOutflows()
     const attack = isBookkeeping(transaction)
       ? undefined
@@ -259,7 +251,7 @@ export class Pipeline {
     const isAttack = isMarkedAsAttack || this.#rules.lessons.isAttack(transaction.hash)
     if (!isAttack) {
       this.#addPayments(event)
-      this.#addOutflows(event)
+      this.wallets.addOutflows(event, 'past')
     }
     // A past payment to a look-alike must not make it trusted.
     const found = this.#state.tentatively(() => this.#rules.find(event))
@@ -274,7 +266,7 @@ export class Pipeline {
     return this.#state.tentatively(() => {
       const subject = this.#addPayments(event)
       const asNext = { ...event, atSeconds: this.#nextSeconds(event.atSeconds) }
-      const outflow = this.#addOutflows(asNext, { isPreview: true })
+      const outflow = this.wallets.addOutflows(asNext, 'preview')
       const attack = isBookkeeping(read.transaction) ? undefined : this.#rules.find(event)
       const matches = this.#monitors?.inspect(event, this.#rules.surroundings) ?? []
       const isShown = attack !== undefined && this.#isWorthShowing(attack) && !this.#rules.isDismissed(attack, event)
@@ -293,26 +285,18 @@ export class Pipeline {
 
   /** Returns the part of the history that is about own and monitored addresses, for {@link restore}. */
   extractProfiles(): ReturnType<State['extract']> {
-    return this.#state.extract((head, tail) => head === allOwnAddresses.head || this.#own.has({ head, tail }))
+    const isKept = (address: Address) => this.#own.has(address) || this.wallets.payers.knows(address)
+    return this.#state.extract((head, tail) => head === allOwnAddresses.head || isKept({ head, tail }))
   }
 
   #addPayments(event: ChainEvent): FeatureSubject {
     return withPayment(event, this.#assets, {
       habits: this.#habits,
       own: this.#own,
+      payers: this.wallets.payers,
       history: this.#history,
       lessons: this.#rules.lessons,
     })
-  }
-
-  #addOutflows(
-    event: ChainEvent,
-    options?: Pick<OutflowContext, 'isPreview' | 'onUnjudged'>,
-    paid = ownPaymentsIn(event, this.#rules.party),
-  ): Outflow | undefined {
-    if (this.#outflows === undefined) return undefined
-    const { lessons, party } = this.#rules
-    return unusualOutflow(paid, event, { ...party, outflows: this.#outflows, lessons, ...options })
   }
 
   /** Returns the earliest time of the next block. Limits follow the time of the chain, which may be ahead of a clock. */
@@ -320,17 +304,10 @@ export class Pipeline {
     return Math.max(clockSeconds, this.#forecast.latestBlockSeconds)
   }
 
-  /** Returns the daily limits of each own address for its next payment. */
+  /** Returns the daily limits of each entry of the own addresses for its next payment. */
   limitsAt(clockSeconds: number, chainId: number | undefined): Omit<AddressLimits, 'source'>[] {
-    if (this.#outflows === undefined) return []
     this.#readLabels()
-    const { lessons } = this.#rules
-    const context = { outflows: this.#outflows, own: this.#own, lessons, assets: this.prices.assetsOf(chainId) }
-    return this.#own.listed.map(({ name, address }) => ({
-      name,
-      address: address.toLowerCase(),
-      limits: limitsInForce(parseAddress(address), this.#nextSeconds(clockSeconds), context),
-    }))
+    return this.wallets.limitsAt(this.#nextSeconds(clockSeconds), this.prices.assetsOf(chainId))
   }
 
   #readLabels(): void {
@@ -393,5 +370,6 @@ export class Pipeline {
     this.#state.restore(snapshot)
     this.prices.afterRestore(this.counted.chain?.id)
     this.#rules.party.arrivals?.afterRestore()
+    this.wallets.afterRestore(this.#forecast.latestBlockSeconds)
   }
 }

@@ -3,7 +3,7 @@ import { forecastSeriesSchema } from '@windlass/interfaces/stream-status'
 import type { ApiKey } from '@windlass/service/api-keys'
 import { z } from 'zod'
 import { lessonsOf } from '../analyse/lessons.ts'
-import type { NamedAddress } from '../analyse/own-addresses.ts'
+import { addressesOf, type OwnEntry } from '../analyse/own-addresses.ts'
 import { hashSchema } from '../read/transactions/hex.ts'
 import {
   importedSchema,
@@ -43,7 +43,7 @@ const suggested = route('reader', 'Suggests which transactions to label next', {
 
 interface LabelRoutesOptions {
   readonly apiKeys: readonly ApiKey[]
-  readonly ownAddresses: readonly NamedAddress[] | undefined
+  readonly ownAddresses: readonly OwnEntry[] | undefined
   readonly now: () => number
 }
 
@@ -53,7 +53,7 @@ export function addLabelRoutes(
   { anomalies, labels, find }: ScoredStores,
   { apiKeys, ownAddresses = [], now }: LabelRoutesOptions,
 ): void {
-  const own = ownAddresses.map(({ address }) => address.toLowerCase())
+  const own = ownAddresses.flatMap(addressesOf)
   const authorOf = (author: string | undefined, headers: Readonly<Record<string, unknown>>) => {
     const { 'x-api-key': sent, authorization } = headers
     const key = apiKeys.find(({ key }) => sent === key || String(authorization).endsWith(` ${key}`))?.name

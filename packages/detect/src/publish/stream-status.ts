@@ -35,7 +35,7 @@ export async function streamStatus(
   const limits = judging.flatMap(({ source, pipeline, chainId }) =>
     pipeline.limitsAt(nowMs / 1_000, chainId).map((ofAddress) => ({ ...ofAddress, source })),
   )
-  const unjudged = judging.flatMap(({ pipeline }) => pipeline.unjudged.note ?? [])
+  const unjudged = judging.flatMap(({ pipeline }) => pipeline.wallets.unjudged.note ?? [])
   const notes = [
     ...priceNotes,
     ...unjudged,

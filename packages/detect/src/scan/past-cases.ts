@@ -8,7 +8,7 @@ import { chainEventOf } from '../analyse/history/chain-event.ts'
 import { beneficiaryOf } from '../analyse/lessons.ts'
 import { ownPaymentsIn } from '../analyse/losses/own-payments.ts'
 import { paymentsOf } from '../analyse/losses/payments.ts'
-import { type NamedAddress, OwnAddresses } from '../analyse/own-addresses.ts'
+import { OwnAddresses, type OwnEntry } from '../analyse/own-addresses.ts'
 import { knownFeatures } from '../read/features/encode-rows.ts'
 import { subjectsOf } from '../read/features/feature-subject.ts'
 import { BlockFiles } from '../read/sources/block-files.ts'
@@ -28,7 +28,7 @@ interface PastCasesOptions {
   /** The label of all rows. If the file has a label column, only the rows with this label are read. */
   readonly label?: PastCase['label'] | undefined
   readonly assets?: readonly Token[] | undefined
-  readonly ownAddresses?: readonly NamedAddress[] | undefined
+  readonly ownAddresses?: readonly OwnEntry[] | undefined
   /** Receives each assumption about the file. */
   readonly onNote?: (text: string) => void
   readonly signal: AbortSignal

@@ -182,7 +182,7 @@ async function* analyse(source: ScanSource, sight: MonitorSight, task: ScanTask)
   if (asked === undefined) yield* analysis.summaries.takeDue(Number.POSITIVE_INFINITY, Date.now())
   else if (progress.transactions < asked.size)
     notes.miss('not all of the transactions were in the blocks that were read')
-  const unjudged = task.monitorsOnly ? undefined : analysis.pipeline?.unjudged.note
+  const unjudged = task.monitorsOnly ? undefined : analysis.pipeline?.wallets.unjudged.note
   if (unjudged !== undefined) notes.remark(unjudged)
   noteBlindMonitors(sight, notes)
 }

@@ -116,6 +116,16 @@ export const withdrawalsSchema = z
   .optional()
   .describe('Whether the receiver hears when a reorganisation undoes an alert, or a balance or view recovers')
 
+const ownEntrySchema = z.strictObject({
+  address: z
+    .union([addressSchema, z.array(addressSchema).min(1)], {
+      error: 'expected an address in quotes, or a list of them',
+    })
+    .describe('An address, or a list of them that is one payer, with one record and one limit'),
+  name: z.string().min(1),
+  dailyLimit: setLimitSchema.optional(),
+})
+
 export const detectorSettingsSchema = z.strictObject({
   forest: z
     .strictObject({
@@ -142,7 +152,7 @@ export const detectorSettingsSchema = z.strictObject({
   onlineForest: z.enum(['shadow', 'active']).optional().describe('Accepted for older configurations; it has no effect'),
   accounts: z.int().min(1024).optional().describe('Addresses whose history is kept; 131,072 if left out'),
   ownAddresses: z
-    .array(z.strictObject({ address: addressSchema, name: z.string().min(1), dailyLimit: setLimitSchema.optional() }))
+    .array(ownEntrySchema)
     .optional()
     .describe('Your own addresses; alerts on them come first and name them'),
   assets: z

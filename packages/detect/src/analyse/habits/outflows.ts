@@ -1,10 +1,11 @@
 import type { State } from '../../store/state.ts'
-import type { Address } from '../history/address.ts'
+import { type Address, addressKey } from '../history/address.ts'
 import type { Payment } from '../history/movement.ts'
 import { firstField, groupByLast, RecordTable, seenAtField } from '../history/record-table.ts'
 import { allOwnAddresses } from '../own-addresses.ts'
 import { ExchangeRates } from './exchange-rates.ts'
 import { UnpagedOutflows } from './unpaged-outflows.ts'
+import { dayOf, WaitingDays } from './waiting-days.ts'
 
 export const hourSeconds = 3_600
 const dayHours = 24
@@ -13,6 +14,8 @@ const memoryDays = 365
 /** More days are kept than the record needs, because labels and age remove some. */
 const keptDays = 16
 const payerRecords = { least: 2_048, perAddress: 16, most: 32_768 }
+/** Few recipients get more than ever before, and are paid again within a week. */
+const waitingShare = 1 / 8
 
 /** Stands for all assets with a price, whose sizes are in dollars. */
 export const dollars: Address = { head: 0, tail: -1 }
@@ -47,9 +50,11 @@ const payerField = {
   /** The highest days, each with the fields of a {@link Day}. */
   days: firstField + 1 + (1 + dayHours) * hourFields,
 }
+const payerFields = payerField.days + dayFields * keptDays
 
 /** Identifies the outflows of a payer at some time. The asset is a token, address zero for the coin, or {@link dollars}. */
 export interface OutflowKey {
+  /** The ID of a payer, or `allOwnAddresses` for the total of those that share the floor. A balance has its own address. */
   readonly payer: Address
   readonly asset: Address
   readonly atSeconds: number
@@ -68,10 +73,11 @@ export interface Day {
   readonly toOne: number
 }
 
-/** Stores what each own address has paid in the last 24 hours and on its highest days, and what each recipient has got. */
+/** Stores what each payer has paid in the last 24 hours and on its highest days, and what each recipient has got. */
 export class Outflows {
   readonly unpaged: UnpagedOutflows
   readonly rates: ExchangeRates
+  readonly waiting: WaitingDays
   readonly #payers: RecordTable
   readonly #recipients: RecordTable
 
@@ -80,11 +86,12 @@ export class Outflows {
     const records = Math.min(most, Math.max(least, perAddress * size.addresses))
     this.unpaged = new UnpagedOutflows(state, records)
     this.rates = new ExchangeRates(state)
+    this.waiting = new WaitingDays(state, waitingShare * size.recipients)
     this.#payers = new RecordTable({
       state,
       name: 'outflows-2',
       records,
-      fields: payerField.days + dayFields * keptDays,
+      fields: payerFields,
       groupOfKey: groupByLast,
       importantFields: [payerField.days],
     })
@@ -98,7 +105,25 @@ export class Outflows {
     })
   }
 
-  /** Adds to what a recipient has got from all own addresses today. Returns that total, and its highest earlier day. */
+  /** Must follow a restore. Returns for how many days each payer has records, by the key of its ID. */
+  afterRestore(): ReadonlyMap<string, number> {
+    const { numbers } = this.#payers
+    const counts = new Map<string, number>()
+    const days: number[] = []
+    for (let at = 0; at < numbers.length; at += payerFields) {
+      const record = numbers.subarray(at, at + payerFields)
+      const [head = 0, tail = 0, , , seenAt = 0] = record
+      const paidDays = seenAt === 0 ? [] : daysIn(record).flatMap(({ day }) => day || [])
+      if (paidDays.length === 0) continue
+      const id = addressKey({ head, tail })
+      counts.set(id, (counts.get(id) ?? 0) + paidDays.length)
+      days.push(...paidDays, dayOf(seenAt))
+    }
+    this.waiting.afterRestore(days)
+    return counts
+  }
+
+  /** Adds to what a recipient has got from all own addresses today. Returns that total, and its highest day that counts. */
   addToRecipient({ asset, atSeconds }: Omit<OutflowKey, 'payer'>, to: Address, size: number) {
     const { numbers } = this.#recipients
     const key = [allOwnAddresses.head, allOwnAddresses.tail, assetKey(asset) || to.head, to.head + to.tail] as const
@@ -107,7 +132,9 @@ export class Outflows {
     // The next day may be an earlier one, since files are added while the chain is read.
     if (Math.abs(atSeconds - startedAt) >= daySeconds) {
       const isForgotten = atSeconds - startedAt > memoryDays * daySeconds
-      numbers.set([atSeconds, 0, isForgotten ? 0 : Math.max(highest, total), 0], at + firstField)
+      const ended = { day: dayOf(startedAt), total: total > highest ? total : 0 }
+      const counted = this.waiting.add(key, ended, atSeconds)
+      numbers.set([atSeconds, 0, isForgotten ? 0 : Math.max(highest, counted), 0], at + firstField)
       numbers[at + seenAtField] = Math.max(numbers[at + seenAtField] as number, atSeconds)
     }
     numbers[at + recipientField.total] = (numbers[at + recipientField.total] as number) + size
@@ -136,8 +163,8 @@ export class Outflows {
   /** Adds to what new recipients have got on a UTC day. A new day replaces the lowest one, or one that is forgotten or has an attack. */
   addToDay(key: OutflowKey, added: Omit<Day, 'day'>, hasAttack?: (day: number) => boolean): void {
     const first = this.#open(key) + payerField.days
-    const today = Math.floor(key.atSeconds / daySeconds)
-    const days = this.#daysOf(key)
+    const today = dayOf(key.atSeconds)
+    const days = daysIn(this.#read(key))
     const sizes = days.map((one) => (one.day > today - memoryDays && !hasAttack?.(one.day) ? one.toAll : 0))
     const known = days.findIndex(({ day }) => day === today)
     const index = known < 0 ? sizes.indexOf(Math.min(...sizes)) : known
@@ -147,8 +174,8 @@ export class Outflows {
 
   /** Returns the highest days of the year before the current day, in no order. */
   earlierDays(key: OutflowKey): Day[] {
-    const today = Math.floor(key.atSeconds / daySeconds)
-    return this.#daysOf(key).filter(({ day }) => day < today && day > today - memoryDays)
+    const today = dayOf(key.atSeconds)
+    return daysIn(this.#read(key)).filter(({ day }) => day < today && day > today - memoryDays)
   }
 
   /** Returns the totals of the current hour and the 23 before it. */
@@ -189,19 +216,11 @@ export class Outflows {
     return sums
   }
 
-  #daysOf(key: OutflowKey): Day[] {
-    const days = this.#read(key).subarray(payerField.days)
-    return Array.from({ length: keptDays }, (_, index) => {
-      const at = dayFields * index
-      return { day: days[at] ?? 0, toAll: days[at + 1] ?? 0, toOne: days[at + 2] ?? 0 }
-    })
-  }
-
   /** Returns the numbers of a record; none if it does not exist. */
   #read(outflow: OutflowKey): Float64Array {
     const key = recordKey(outflow)
     const at = this.#payers.find(groupByLast(...key), ...key)
-    return at < 0 ? new Float64Array() : this.#payers.numbers.subarray(at, at + payerField.days + dayFields * keptDays)
+    return at < 0 ? new Float64Array() : this.#payers.numbers.subarray(at, at + payerFields)
   }
 
   #open(outflow: OutflowKey): number {
@@ -211,6 +230,13 @@ export class Outflows {
     this.#payers.numbers[at + seenAtField] = Math.max(this.#payers.numbers[at + seenAtField] as number, atSeconds)
     return at
   }
+}
+
+function daysIn(record: Float64Array): Day[] {
+  return Array.from({ length: keptDays }, (_, index) => {
+    const at = payerField.days + dayFields * index
+    return { day: record[at] ?? 0, toAll: record[at + 1] ?? 0, toOne: record[at + 2] ?? 0 }
+  })
 }
 
 function recordKey({ payer, asset, kind }: OutflowKey) {

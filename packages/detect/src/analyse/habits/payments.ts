@@ -13,6 +13,7 @@ import type { Lessons } from '../lessons.ts'
 import type { PartyContext } from '../losses/own-movements.ts'
 import { ownPaymentsIn } from '../losses/own-payments.ts'
 import type { Habits } from './habits.ts'
+import type { Payers } from './payers.ts'
 
 const weiPerCoin = 1e18
 const transferSelector = '0xa9059cbb'
@@ -28,6 +29,7 @@ const tradeShare = 0.5
 /** What payments are compared with. */
 export interface PaymentHistory extends Pick<PartyContext, 'own' | 'history'> {
   readonly habits: Habits
+  readonly payers: Payers
   readonly lessons: Lessons
 }
 
@@ -91,7 +93,7 @@ function paymentsIn(event: ChainEvent, assets: Assets, known: PaymentHistory | u
 }
 
 function addTo(
-  { habits, own, lessons }: PaymentHistory,
+  { habits, own, payers, lessons }: PaymentHistory,
   movement: Movement,
   { assets, atSeconds }: { readonly assets: Assets; readonly atSeconds: number },
 ): ReturnType<Habits['add']> {
@@ -99,7 +101,7 @@ function addTo(
   const usd = assets.usdOf(movement)
   const size = usd ?? amount
   return habits.add({
-    from,
+    from: own.isListed(from) ? payers.of(from).id : from,
     to,
     unpriced: usd === undefined ? token : undefined,
     size,

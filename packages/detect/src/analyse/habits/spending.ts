@@ -4,7 +4,16 @@ import type { ChainEvent } from '../history/chain-event.ts'
 import type { Movement } from '../history/movement.ts'
 import { hidesRecipients, isUnwrappedForUnknown, ownBalanceOf, type PartyContext } from '../losses/own-movements.ts'
 import type { OwnPayment, OwnPayments } from '../losses/own-payments.ts'
-import { type AppliedLimit, hasRecord, type LimitContext, limitsOf, recordFactor } from './daily-limits.ts'
+import {
+  type AppliedLimit,
+  belongsTo,
+  hasRecord,
+  isSharedFloor,
+  type LimitContext,
+  limitsOf,
+  outflowKeyOf,
+  recordFactor,
+} from './daily-limits.ts'
 import { dollars, type OutflowKey, type Outflows, pooledKey } from './outflows.ts'
 
 /** Sales of a token without a price do not page while their day's total is below this share of the real balance. */
@@ -23,6 +32,8 @@ export interface SpendingContext extends LimitContext, PartyContext {
 export interface Spending extends Omit<Movement, 'to'> {
   readonly key: OutflowKey
   readonly unitUsd: number | undefined
+  /** The real balance before it, with what arrives in the same transaction. */
+  readonly balance: number | undefined
   readonly payments: readonly OwnPayment[]
   readonly traded: number
   readonly earlierTraded: number
@@ -65,28 +76,33 @@ export function spendingsOf(
   )
   return Array.from(groups.values(), (group): Spending => {
     const { from, token, kind, unitUsd, isRedemption } = group[0] as OwnPayment
-    const key = { payer: from, asset: token ?? addressZero, atSeconds: event.atSeconds, kind }
+    const paying = { from, asset: token ?? addressZero, atSeconds: event.atSeconds, kind }
+    const key = outflowKeyOf(paying, context)
     const amount = sumOf(group)
-    const balance = ownBalanceOf(event, from, token) ?? (isPreview ? outflows.balanceOf(key) : undefined)
+    const before =
+      ownBalanceOf(event, from, token) ?? (isPreview ? outflows.balanceOf({ ...key, payer: from }) : undefined)
     const earlierTraded = outflows.lastDay({ ...key, kind: undefined }).traded
     const traded = kind !== undefined && isOwnAct({ from, token }, event, context) ? amount : 0
     // A loss whose value is known is judged by that value, and anyone can return a token of their own.
     const isSale = unitUsd === undefined && group.every(({ returns }) => returns?.some((one) => assets.usdOf(one)))
-    const isSmallSale = isSale && earlierTraded + traded < tradeShare * ((balance ?? 0) + earlierTraded)
+    const isSmallSale = isSale && earlierTraded + traded < tradeShare * ((before ?? 0) + earlierTraded)
     const areSingleUnits = token !== undefined && unitUsd === undefined && group.every((one) => one.amount === 1)
     const exemption =
       traded > 0 && (isSmallSale || isRedemption) ? 'trade' : areSingleUnits ? 'single units' : undefined
     // What arrives in the same transaction counts as if it had arrived just before.
     const arrived = sumOf(received.filter((one) => isSameAddress(one.token, token)))
-    const limits = limitsOf(key, { balance: balance === undefined ? undefined : balance + arrived, unitUsd }, context)
+    const balance = before === undefined ? undefined : before + arrived
+    const limits = limitsOf(paying, { balance, unitUsd }, context)
+    const { asset } = pooledKey(key, unitUsd)
     const isJudgedAlone =
-      isPreview && limits.every(({ origin }) => origin !== 'set') && !hasRecord(pooledKey(key, unitUsd), context)
+      isPreview && limits.every(({ origin }) => origin !== 'set') && !hasRecord({ ...paying, asset }, context)
     return {
       from,
       token,
       amount,
       key,
       unitUsd,
+      balance,
       payments: group,
       traded,
       earlierTraded,
@@ -114,6 +130,7 @@ export function addSpending(spending: Spending, event: ChainEvent, context: Rece
   const { key, unitUsd, amount: paid, payments, traded, limits } = spending
   const pooled = pooledKey(key, unitUsd)
   const perUnit = unitUsd ?? 1
+  outflows.waiting.notePayment(key.atSeconds)
   const receipts = payments.map((payment) => addToRecipient(payment, spending, event, context))
   const toNew = receipts.reduce((sum, receipt) => sum + receipt.toNew, 0)
   outflows.addPayments(key, { paid, toNew, traded })
@@ -121,12 +138,15 @@ export function addSpending(spending: Spending, event: ChainEvent, context: Rece
   const isSetApart = pooled !== key && limits.some((limit) => limit.origin === 'set' && limit.key.asset !== dollars)
   const toAll = isSetApart ? 0 : perUnit * toNew
   if (pooled !== key) outflows.addPayments(pooled, { paid: perUnit * paid, toNew: toAll, traded: 0 })
-  for (const limit of limits) if (limit.origin === 'set') outflows.unpaged.add(limit.key, limit.perUnit * paid)
+  for (const limit of limits) {
+    if (limit.origin === 'set') outflows.unpaged.add(limit.key, limit.perUnit * paid)
+    if (isSharedFloor(limit)) outflows.addPayments(limit.key, { paid: perUnit * paid, toNew: toAll, traded: 0 })
+  }
   // Any thief can return a token of its own, so an exchange of unknown value must raise no limit but that of its counterparty.
   // Unwrapped proceeds may have come back unseen, so they too may be an exchange.
   const setsRecord =
     key.kind !== 'exchange' && !payments.some((one) => lessons.tracks(one.to) || isUnwrappedForUnknown(one))
-  const hasAttack = (day: number) => lessons.labelledDays.hasAttack(key.payer, day)
+  const hasAttack = (day: number) => lessons.labelledDays.hasAttack(belongsTo(key, context), day)
   if (toAll > 0 && setsRecord) outflows.addToDay(pooled, { toAll, toOne: perUnit * highestExcess(receipts) }, hasAttack)
   return receipts.sort((one, other) => other.toNew - one.toNew || other.amount - one.amount)
 }

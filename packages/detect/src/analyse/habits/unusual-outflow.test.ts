@@ -15,7 +15,7 @@ import {
 } from '../../../testing/small-chain.ts'
 import { addressFrom } from '../../../testing/wallet-chain.ts'
 import type { Label } from '../../store/label.ts'
-import type { ListedAddress } from '../own-addresses.ts'
+import type { OwnEntry } from '../own-addresses.ts'
 
 type Chain = Parameters<typeof alertsOf>[0]
 
@@ -66,7 +66,7 @@ const past = times(12, (index) => [
 const forOne = { amount: 20_000, unit: 'dollars', origin: 'recipient' }
 
 /** Starts a detector that has read a past, and to which later transactions and labels can be added. */
-function watch(earlier: Chain = past, dailyLimit?: ListedAddress['dailyLimit']) {
+function watch(earlier: Chain = past, dailyLimit?: OwnEntry['dailyLimit']) {
   let labels: readonly Label[] = []
   const ownAddresses = ['hot', 'cold', 'own batch'].map((name) => ({
     name,
@@ -162,7 +162,7 @@ describe('the own addresses as one party', () => {
     })
     const { pages, predict, pipeline } = watch(past, 0)
     expect(pages([forged(1), forged(1), forged(2), forged(3)])).toEqual([])
-    expect(pipeline.unjudged.note).toContain(fake)
+    expect(pipeline.wallets.unjudged.note).toContain(fake)
     expect(predict({ ...pay('', 5_000), input: call('a9059cbb', lookAlike(1), 5_000) })).toMatchObject({
       detector: 'poisoned-payment',
       addresses: expect.arrayContaining([{ role: 'original', address: custodian }]),
@@ -238,12 +238,12 @@ describe('the learned limit', () => {
     expect(
       pages([payTokens('one', 20), payTokens('other', 20), payTokens('third', 30), payTokens('thief', 500_000)]),
     ).toEqual([3])
-    expect(pipeline.unjudged.note).toContain('not judged: EXT;')
+    expect(pipeline.wallets.unjudged.note).toContain('not judged: EXT;')
   })
 })
 
 describe('a set limit', () => {
-  test.each<[ListedAddress['dailyLimit'], Chain, number[]]>([
+  test.each<[OwnEntry['dailyLimit'], Chain, number[]]>([
     [5_000, times(12, () => pay('custodian', 1_000)), [5, 11]],
     [5_000, times(6, () => pay('custodian', 5_000, day)), []],
     [100_000, times(25, (index) => pay(`new ${index}`, 4_000)), []],

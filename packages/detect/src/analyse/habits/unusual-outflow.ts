@@ -6,12 +6,19 @@ import { ownerAmountText, recipientsText } from '../detectors/words.ts'
 import type { Finding } from '../finding.ts'
 import { addressZero, isSameAddress, shortAddress } from '../history/address.ts'
 import type { ChainEvent } from '../history/chain-event.ts'
-import { isVoid } from '../history/ledger.ts'
+import { isVoid, largestOf } from '../history/ledger.ts'
 import type { Movement } from '../history/movement.ts'
 import { hidesRecipients, isUnwrappedForUnknown, ownBalanceOf, ownChangesIn } from '../losses/own-movements.ts'
 import type { OwnPayments } from '../losses/own-payments.ts'
 import { dustShare } from '../losses/proceeds.ts'
-import { type AppliedLimit, dismissedSince, limitJson } from './daily-limits.ts'
+import {
+  type AppliedLimit,
+  dismissedSince,
+  isForOneRecipient,
+  isSharedFloor,
+  limitJson,
+  withEmptying,
+} from './daily-limits.ts'
 import { daySeconds, hourSeconds } from './outflows.ts'
 import {
   addSpending,
@@ -66,7 +73,7 @@ export function unusualOutflow(paid: OwnPayments, event: ChainEvent, context: Ou
   const judged = spendingsOf(paid, event, context).flatMap((spending) => {
     if (spending.limits.length === 0 && !spending.exemption) onUnjudged?.(spending)
     const receipts = addSpending(spending, event, { ...context, overpaidShares })
-    return judge({ ...spending, receipts }, event, context) ?? []
+    return judge({ ...spending, receipts, limits: allLimitsOf(spending, receipts) }, event, context) ?? []
   })
   for (const { owner: from, token, amount } of unconfirmed)
     if (event.subject.readings === undefined) onUnjudged?.({ from, token, amount })
@@ -83,6 +90,12 @@ export function unusualOutflow(paid: OwnPayments, event: ChainEvent, context: Ou
   }
   const further = others.flatMap(({ finding }) => finding ?? [])
   return worst && { ...worst, finding: worst.finding && joined(worst.finding, further), markPaged: markAll }
+}
+
+/** What a recipient has got earlier in the day belongs to the balance that it empties, so that parts change nothing. */
+function allLimitsOf({ limits, key, balance, unitUsd }: Spending, receipts: readonly Receipt[]): AppliedLimit[] {
+  const { excess, toNew } = largestOf(receipts, (receipt) => receipt.excess) ?? { excess: 0, toNew: 0 }
+  return withEmptying(limits, key, { balance: balance && balance + excess - toNew, unitUsd })
 }
 
 /** Orders the results of one transaction. A plain payment comes before a larger exchange, whose counterparty is rarely the thief. */
@@ -119,7 +132,7 @@ function judge(spent: Spent, event: ChainEvent, context: OutflowContext): Outflo
   const limit = (page ?? byTrades ?? crossed[0])?.limit ?? spent.limits[0]
   const markPaged = () => {
     for (const { limit, alone } of crossed) {
-      if (limit.origin !== 'recipient') context.outflows.markPaged(limit.key)
+      if (!isForOneRecipient(limit)) context.outflows.markPaged(limit.key)
       if (limit.origin === 'set') context.outflows.unpaged.markPaged(limit.key)
       for (const { recipient } of alone) recipient.markPaged()
     }
@@ -148,24 +161,24 @@ function crossedByPayments(limit: AppliedLimit, receipts: readonly Receipt[], co
   const total = Math.max(counted, unpaged)
   if (!reaches(total)) return undefined
   const alone = receipts.filter(({ amount, excess }) => reaches(limit.perUnit * (isSet ? amount : excess)))
-  const hasDoubled = limit.origin !== 'recipient' && total >= 2 * pagedTotal * (1 - rounding)
+  const hasDoubled = !isForOneRecipient(limit) && total >= 2 * pagedTotal * (1 - rounding)
   const hasUnpagedRecipient = alone.some(
     ({ recipient, isUnknown, amount }) => !recipient.isPaged || (isUnknown && reaches(limit.perUnit * amount)),
   )
-  const isHeldBack = context.isPreview && (isSet || alone.length > 0)
-  const isNews = hasDoubled || hasUnpagedRecipient || isHeldBack || (isSet && reaches(unpaged))
+  const isNews = context.isPreview || hasDoubled || hasUnpagedRecipient || (isSet && reaches(unpaged))
   const cause: Crossing['cause'] = alone.length > 0 ? 'one recipient' : 'many payments'
   return { limit, total, cause, isWorse: pagedTotal > 0, alone, isNews }
 }
 
 /** Returns the total that a limit counts, now and at its latest page. */
-function usageOf({ key, origin, perUnit }: AppliedLimit, receipts: readonly Receipt[], context: OutflowContext) {
+function usageOf(limit: AppliedLimit, receipts: readonly Receipt[], context: OutflowContext) {
+  const { key, origin, perUnit } = limit
   const now = context.outflows.lastDay(key)
   const atPage = context.outflows.atLastPage(key)
   if (origin === 'set') return { total: now.paid, pagedTotal: atPage.paid }
   const firstHourSeconds = (Math.floor(key.atSeconds / hourSeconds) + 1) * hourSeconds - daySeconds
   const dismissed = dismissedSince(firstHourSeconds, key, context)
-  const total = origin === 'recipient' ? perUnit * highestExcess(receipts) : now.toNew - dismissed
+  const total = isForOneRecipient(limit) ? perUnit * highestExcess(receipts) : now.toNew - dismissed
   return { total, pagedTotal: atPage.toNew - dismissed }
 }
 
@@ -206,7 +219,7 @@ function explain(
   { limit, total, cause }: Crossing,
   spent: Spent,
   event: ChainEvent,
-  { assets }: OutflowContext,
+  { assets, own }: OutflowContext,
 ): string {
   const { from, token, receipts, earlierTraded, isJudgedAlone } = spent
   const isCounted = cause !== 'exempt trades'
@@ -229,7 +242,7 @@ function explain(
   const what = got
     ? `lost ${amount} to ${to}${isHidden ? ',' : ''} in a trade that returned ${got}${shortfall}`
     : `sent ${amount} to ${to}`
-  const counted = isHidden && limit.origin === 'recipient' ? 'through that contract' : `to ${countedText(limit)}`
+  const counted = isHidden && isForOneRecipient(limit) ? 'through that contract' : `to ${countedText(limit)}`
   const sum = `${limitAmountText(limitJson({ ...limit, size: total }, assets))} ${isCounted && (limit.origin === 'set' || !got) ? counted : 'in trades'}`
   const limitWords = limitText(limitJson(limit, assets))
   if (isJudgedAlone && isCounted)
@@ -238,5 +251,6 @@ function explain(
     isCounted && earlierTraded > 0
       ? ` Its earlier trades within that day took ${ownerAmountText({ token, amount: earlierTraded }, assets)}.`
       : ''
-  return `${shortAddress(from)} ${what}. That makes ${sum} within a day, and its daily limit is ${limitWords}.${earlier}`
+  const shared = isSharedFloor(limit) && own.entries.length > 1 ? ' Your addresses without a record share it.' : ''
+  return `${shortAddress(from)} ${what}. That makes ${sum} within a day, and its daily limit is ${limitWords}.${shared}${earlier}`
 }

@@ -9,7 +9,7 @@ import { type Address, fullAddress, parseAddress } from '../history/address.ts'
 import type { AssetsOfChain } from '../history/assets.ts'
 import { chainEventOf } from '../history/chain-event.ts'
 import { partyIn } from '../history/ledger.ts'
-import type { NamedAddress } from '../own-addresses.ts'
+import { namedAddressesOf, type OwnEntry } from '../own-addresses.ts'
 import { addBalances, netIn, type Step } from './balances/balance-steps.ts'
 import { coinRequest } from './balances/coin-readings.ts'
 import { involves } from './causes.ts'
@@ -39,8 +39,9 @@ export class ChainReadings implements StateReader {
    */
   #memories: readonly Memory[] = []
 
-  constructor(watches: readonly Watch[], assetsOf: AssetsOfChain, own: readonly NamedAddress[] = []) {
-    this.#own = new Set(own.map(({ address }) => address.toLowerCase()))
+  constructor(watches: readonly Watch[], assetsOf: AssetsOfChain, entries: readonly OwnEntry[] = []) {
+    const own = namedAddressesOf(entries)
+    this.#own = new Set(own.map(({ address }) => address))
     this.#ownBalances = new OwnBalances(this.#own)
     this.#ownControls = controlWatches(own, watches)
     this.addresses = [...new Set([...watches.map(({ address }) => address), ...this.#own])]

@@ -1,0 +1,79 @@
+import type { AddressLimits } from '@windlass/interfaces/daily-limit'
+import type { State } from '../store/state.ts'
+import { limitsInForce } from './habits/daily-limits.ts'
+import { migrateOutflows } from './habits/earlier-outflows.ts'
+import { Outflows } from './habits/outflows.ts'
+import { Payers } from './habits/payers.ts'
+import { UnjudgedAssets } from './habits/unjudged-assets.ts'
+import { type Outflow, type OutflowContext, unusualOutflow } from './habits/unusual-outflow.ts'
+import { addressKey } from './history/address.ts'
+import type { Assets } from './history/assets.ts'
+import type { ChainEvent } from './history/chain-event.ts'
+import { ownPaymentsIn } from './losses/own-payments.ts'
+import { addressesOf, type OwnAddresses } from './own-addresses.ts'
+import type { Rules } from './rules.ts'
+
+interface OwnWalletsOptions {
+  readonly state: State
+  readonly own: OwnAddresses
+  readonly rules: Rules
+  /** The number of recipients to remember. */
+  readonly recipients: number
+}
+
+/** The part of a pipeline that keeps the records of the own addresses, and compares their transactions with their limits. */
+export class OwnWallets {
+  readonly payers: Payers
+  readonly unjudged = new UnjudgedAssets()
+  readonly #own: OwnAddresses
+  readonly #rules: Rules
+  /** Absent without listed addresses. */
+  readonly #outflows: Outflows | undefined
+
+  constructor({ state, own, rules, recipients }: OwnWalletsOptions) {
+    this.#own = own
+    this.#rules = rules
+    this.payers = new Payers(state, own)
+    const addresses = own.listed.length
+    if (addresses === 0) return
+    this.#outflows = new Outflows(state, { addresses, recipients })
+    migrateOutflows(state, this.#outflows)
+  }
+
+  /** Must follow a restore, with the time of the latest block. */
+  afterRestore(latestSeconds: number): void {
+    const days = this.#outflows?.afterRestore()
+    this.payers.afterRestore({ daysOf: (id) => days?.get(addressKey(id)) ?? 0, latestSeconds })
+  }
+
+  /** Adds what the own addresses pay in a transaction, which is read `live`, comes from a file of the `past`, or is a `preview`. */
+  addOutflows(
+    event: ChainEvent,
+    origin: 'live' | 'past' | 'preview',
+    paid = ownPaymentsIn(event, this.#rules.party),
+  ): Outflow | undefined {
+    const context = this.#context()
+    if (context === undefined) return undefined
+    return unusualOutflow(paid, event, {
+      ...context,
+      isPreview: origin === 'preview',
+      onUnjudged: origin === 'live' ? (loss) => this.unjudged.add(loss, context.assets) : undefined,
+    })
+  }
+
+  /** Returns the daily limits of each entry at some time. */
+  limitsAt(atSeconds: number, assets: Assets): Omit<AddressLimits, 'source'>[] {
+    const context = this.#context()
+    if (context === undefined) return []
+    return this.#own.entries.map((entry) => ({
+      name: entry.name,
+      address: addressesOf(entry)[0] as string,
+      limits: limitsInForce(entry, atSeconds, { ...context, assets }),
+    }))
+  }
+
+  #context(): OutflowContext | undefined {
+    const outflows = this.#outflows
+    return outflows && { ...this.#rules.party, outflows, payers: this.payers, lessons: this.#rules.lessons }
+  }
+}
