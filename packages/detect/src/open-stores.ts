@@ -1,6 +1,7 @@
 import { join } from 'node:path'
 import type { Logger } from '@windlass/service/logger'
 import type { DetectorConfig } from './schemas/detector-config.ts'
+import { AnnouncementFile, type AnnouncementStore } from './store/announcements.ts'
 import { AnomalyBuffer } from './store/anomaly-buffer.ts'
 import type { AnomalyStore, AnomalyStoreOptions } from './store/anomaly-store.ts'
 import { LabelStore } from './store/label-store.ts'
@@ -30,6 +31,7 @@ interface Stores extends AsyncDisposable {
   /** History snapshots by kind of source. Those of topics are in Redis, if any, for other consumers to continue from. */
   readonly snapshots: { readonly kafka: SnapshotStore; readonly node: SnapshotStore; readonly blocks?: undefined }
   readonly labels: LabelStore
+  readonly announcements: AnnouncementStore
   /** Shared by replicas; absent without Redis. */
   readonly predictions?: SharedCache
   readonly lookUps?: SharedCache
@@ -65,6 +67,7 @@ export async function openStores({ config, logger, now, onEvicted }: OpenStoresO
       },
       snapshots: { kafka: files, node: files },
       labels,
+      announcements: await AnnouncementFile.open(dataDir, now),
       redisState: () => undefined,
       async [Symbol.asyncDispose]() {
         for (const list of kept) await list[Symbol.asyncDispose]()
@@ -74,6 +77,7 @@ export async function openStores({ config, logger, now, onEvicted }: OpenStoresO
   // Import lazily: the Redis client is not always needed.
   const { RedisConnection } = await import('./store/redis/redis-connection.ts')
   const { RedisAnomalies } = await import('./store/redis/redis-anomalies.ts')
+  const { redisAnnouncements } = await import('./store/redis/redis-announcements.ts')
   const { redisLabels } = await import('./store/redis/redis-labels.ts')
   const { redisSnapshots } = await import('./store/redis/redis-snapshots.ts')
   const { redisCache } = await import('./store/redis/shared-cache.ts')
@@ -94,6 +98,7 @@ export async function openStores({ config, logger, now, onEvicted }: OpenStoresO
     ),
     snapshots: { kafka: redisSnapshots(connection, files), node: files },
     labels: await LabelStore.open({ directory: dataDir, shared: redisLabels(connection), now, logger }),
+    announcements: redisAnnouncements(connection),
     predictions: redisCache(connection, 'predictions', 2 * hourSeconds),
     lookUps: redisCache(connection, 'transactions', hourSeconds / 12),
     scores: redisCache(connection, 'scores', hourSeconds),

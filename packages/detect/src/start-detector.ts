@@ -6,6 +6,7 @@ import { isLoopback } from '@windlass/service/allowed-callers'
 import { createHttpServer, type HttpAddress } from '@windlass/service/http-server'
 import type { Logger } from '@windlass/service/logger'
 import { createMetrics } from '@windlass/service/metrics'
+import { AnnouncementCheck } from './analyse/announcements/announcement-check.ts'
 import { BatchScorer } from './analyse/batch-scorer.ts'
 import { ChainAnalysis } from './analyse/chain-analysis.ts'
 import { Detector } from './analyse/detector.ts'
@@ -101,13 +102,20 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
   const { name: clientName, callTraces } = config
   const cursors = join(config.dataDir, 'cursors')
   const readings: ChainReadings[] = []
+  const announcements = new AnnouncementCheck({
+    ownAddresses: config.ownAddresses,
+    store: stores.announcements,
+    snapshots: stores.snapshots,
+    now,
+  })
   const createMonitors = () => {
     const reader = new ChainReadings(watches, assetsOf, config.ownAddresses)
     readings.push(reader)
     // A view is compared with its last result, which the head has already done across a gap.
     const withoutViews = watches.filter((watch) => keyNeedingNode(watch) === undefined)
-    const gapMonitors =
-      withoutViews.length === 0 ? undefined : new ChainReadings(withoutViews, assetsOf, config.ownAddresses)
+    // A search of logs would miss a payment of coins that was not announced.
+    const readsAllBlocks = withoutViews.length === 0 || announcements.wallets.length > 0
+    const gapMonitors = readsAllBlocks ? undefined : new ChainReadings(withoutViews, assetsOf, config.ownAddresses)
     return { monitors: reader, gapMonitors }
   }
   const sources = await createSources({
@@ -183,6 +191,7 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
   }
   const detector: Detector = new Detector({
     sight,
+    announcements,
     createGapAnalysis,
     hasOwnAddresses: Boolean(ownAddresses?.length),
     readings,
@@ -244,6 +253,7 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
     metrics,
     predictions,
     labels,
+    announcements: stores.announcements,
     find: findScoredIn(scorer, scoreLog, stores.lookUps),
     webhooks,
     redisState,
@@ -259,6 +269,8 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
   const checked = live.map(
     (source) => source instanceof NodeFollower && sight?.keepChecking(source.name, source.access, signal),
   )
+  const nodes = live.filter((source) => source instanceof NodeFollower)
+  const asked = nodes.map(({ access }) => announcements.findContracts(access, signal))
   const delivered = webhooks?.run({ signal })
   const isReplica = config.role === 'api'
   const warmUp = async () => model.current && (await predictions.warmUp(model.current, anomalies))
@@ -275,7 +287,7 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
       await using _ = running
       stop.abort()
       await server.close()
-      await Promise.all([delivered, warmed, exchanged, shared, upToDate, followed, reported, ...checked])
+      await Promise.all([delivered, warmed, exchanged, shared, upToDate, followed, reported, ...checked, ...asked])
       await finished
     },
   }

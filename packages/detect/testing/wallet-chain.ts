@@ -85,6 +85,8 @@ const hex = (value: string | number) => `0x${BigInt(value).toString(16)}`
 /** A JSON-RPC node of Ethereum that has one block for each transaction that it is given, at the time of that transaction. */
 export class WalletChain implements AsyncDisposable {
   url = ''
+  /** What it answers for the code of every address. */
+  code: string | null = null
   readonly #server = createHttpServer({ logger: createLogger({ name: 'node', level: 'error' }), port: 0, lingerMs: 0 })
   readonly #blocks: (SentTransaction | undefined)[] = [undefined]
   readonly #byBlockHash = new Map<unknown, SentTransaction>()
@@ -119,6 +121,7 @@ export class WalletChain implements AsyncDisposable {
 
   #answer({ method, params: [first, isFull] }: Call): unknown {
     if (method === 'eth_chainId') return '0x1'
+    if (method === 'eth_getCode') return this.code
     if (method === 'eth_blockNumber') return hex(this.height)
     if (method === 'eth_getBlockByNumber') return this.#blockAt(Number(first), isFull === true)
     if (method !== 'eth_getBlockReceipts') return null

@@ -6,5 +6,5 @@ export const logLevelSchema = z
   .describe('Minimum level of log lines')
 
 export const apiRoleSchema = z
-  .enum(['reader', 'labeller', 'admin'])
-  .describe('Each role includes the permissions of those before it')
+  .enum(['announcer', 'reader', 'labeller', 'admin'])
+  .describe('An announcer only predicts and announces, a reader reads, a labeller also labels, and an admin may do all')

@@ -1,11 +1,17 @@
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { CodedError } from '@windlass/errors/coded-error'
-import { apiRoleSchema } from '@windlass/interfaces/service-settings'
+import type { apiRoleSchema } from '@windlass/interfaces/service-settings'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 
-/** The roles in ascending order. */
-const apiRoles = apiRoleSchema.options
-export type ApiRole = (typeof apiRoles)[number]
+export type ApiRole = (typeof apiRoleSchema.options)[number]
+
+/** The roles whose permissions each role has. */
+const includedRoles: Readonly<Record<ApiRole, readonly ApiRole[]>> = {
+  announcer: ['announcer'],
+  reader: ['reader'],
+  labeller: ['reader', 'labeller'],
+  admin: ['announcer', 'reader', 'labeller', 'admin'],
+}
 
 export interface ApiKey {
   readonly name: string
@@ -20,7 +26,7 @@ export interface ApiKey {
 export function requireApiKeys(app: FastifyInstance, { keys }: { readonly keys: readonly ApiKey[] }): void {
   const known = keys.map(({ key, role }) => ({ digest: digestOf(key), role }))
   app.addHook('onRequest', async (request, reply) => {
-    const { unlimited, role: needed = 'admin' } = request.routeOptions.config
+    const { unlimited, role: needed = 'admin', otherRole } = request.routeOptions.config
     if (unlimited === true) return
     const digest = digestOf(keyOf(request))
     const found = known.find((candidate) => timingSafeEqual(candidate.digest, digest))
@@ -30,7 +36,7 @@ export function requireApiKeys(app: FastifyInstance, { keys }: { readonly keys: 
         hint: 'Send the header `Authorization: Bearer KEY` with one of the configured keys.',
       })
     }
-    if (apiRoles.indexOf(found.role) >= apiRoles.indexOf(needed)) return
+    if (includedRoles[found.role].some((role) => role === needed || role === otherRole)) return
     reply.code(403)
     throw new CodedError(
       'SERVICE_ROLE_INSUFFICIENT',

@@ -23,6 +23,8 @@ declare module 'fastify' {
     unlimited?: boolean
     /** Role that is required if API keys are configured; `admin` if omitted. */
     role?: ApiRole
+    /** A further role that is sufficient. */
+    otherRole?: ApiRole | undefined
     /** For the OpenAPI document. */
     description?: RouteDescription
   }

@@ -20,6 +20,7 @@ import {
 import { publicChains } from '../read/transactions/public-chains.ts'
 import { allAtOnce } from '../read/waiting/in-turns.ts'
 import { type OnFailure, retryUntilDone, withPauses } from '../read/waiting/wait.ts'
+import type { AnnouncementCheck } from './announcements/announcement-check.ts'
 import { BatchCommits } from './batch-commits.ts'
 import type { BatchScorer, DetectorMetrics } from './batch-scorer.ts'
 import type { ChainAnalysis } from './chain-analysis.ts'
@@ -41,6 +42,7 @@ export interface DetectorOptions {
   readonly model: ActiveModel
   readonly trainer: Trainer
   readonly scorer: BatchScorer
+  readonly announcements: AnnouncementCheck
   /** Creates the analysis of a source, with an empty history. */
   readonly createAnalysis: (source: Source) => ChainAnalysis
   /** Creates the analysis of the blocks that a node source has skipped. */
@@ -71,6 +73,7 @@ export class Detector {
   readonly sight: MonitorSight | undefined
   readonly scorer: BatchScorer
   readonly seeder: Seeder
+  readonly announcements: AnnouncementCheck
   readonly #options: DetectorOptions
   readonly #failures = new Map<Source, SourceFailure>()
   readonly #finished = new Set<Source>()
@@ -86,6 +89,7 @@ export class Detector {
     this.model = options.model
     this.sight = options.sight
     this.scorer = options.scorer
+    this.announcements = options.announcements
     const { sources, logger } = options
     this.seeder = new Seeder({ sources, readSources: this.sources, analyses: this.#analyses, logger })
   }
@@ -175,7 +179,10 @@ export class Detector {
    */
   async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
     const nodes = this.sources.filter((source): source is BlockSource => source.kind === 'node')
-    const starts = nodes.map((node) => node.noteStart?.(signal))
+    const starts = [
+      ...nodes.map((node) => node.noteStart?.(signal)),
+      ...this.sources.map((source) => this.announcements.start(source, signal)),
+    ]
     const shared = new Map<Source, SharedBlocks>(
       this.#isWatching ? nodes.map((node) => [node, new SharedBlocks(node)]) : [],
     )
@@ -249,7 +256,8 @@ export class Detector {
           continue
         }
         this.#noteChain(source, batch)
-        const described = await scorer.score({ source, analysis, batch, signal, models: await this.#models() })
+        const marked = await this.announcements.mark(source, batch, signal)
+        const described = await scorer.score({ source, analysis, batch: marked, signal, models: await this.#models() })
         // A file that is in memory must not keep live sources and the API waiting.
         if (source.kind === 'blocks' && performance.now() >= turnEndsMs) {
           await nextTurn()

@@ -5,7 +5,7 @@ import type { Payment as ScoredPayment } from '../read/features/payment.ts'
 import { isSystemType } from '../read/transactions/system-transactions.ts'
 import type { Evidence } from './detectors/detector.ts'
 import { ruleNumbers } from './detectors/rule-numbers.ts'
-import { isSameAddress, parseAddress, shortAddress } from './history/address.ts'
+import { type Address, isSameAddress, parseAddress, shortAddress } from './history/address.ts'
 import type { ChainEvent } from './history/chain-event.ts'
 import type { History } from './history/history.ts'
 import { isSameRoute, type Payment } from './history/movement.ts'
@@ -26,6 +26,8 @@ export interface Finding extends Evidence {
   readonly isOverLimit?: boolean
   /** Who lost what to whom, if the finding is about a loss. */
   readonly losses?: readonly Payment[]
+  /** The assets on whose prices it rests, if these are not those of its loss. `undefined` stands for the coin. */
+  readonly pricedAssets?: readonly (Address | undefined)[]
   /** The finding that counts if this one is withheld. */
   readonly fallback?: Finding
 }

@@ -15,6 +15,7 @@ export interface OwnEntry {
   readonly address: string | readonly string[]
   /** Dollars, or amounts by `usd` and the names of assets. */
   readonly dailyLimit?: number | Readonly<Record<string, number>> | undefined
+  readonly announces?: boolean | undefined
 }
 
 /** Returns the addresses of an entry in lower case. */

@@ -18,6 +18,7 @@ import { type Finding, modelFinding, type ScoredByModel } from './finding.ts'
 import { Habits } from './habits/habits.ts'
 import { aboutRecipient, withLimit } from './habits/limit-alert.ts'
 import { withPayment } from './habits/payments.ts'
+import { unspendableTransfer } from './habits/unspendable-transfer.ts'
 import type { Outflow } from './habits/unusual-outflow.ts'
 import { unusualPayment } from './habits/unusual-payment.ts'
 import { isService } from './history/account.ts'
@@ -150,7 +151,6 @@ export class Pipeline {
     this.#rules = new Rules({ state, history: this.#history, records: active, alertsPerDay, own, assets: this.#assets })
     this.#own = own
     this.#habits = new Habits(state, active)
-    this.wallets = new OwnWallets({ state, own, rules: this.#rules, recipients: active })
     this.counted = new CountedTransactions(state)
     this.#forecast = new ChainForecast({ state, alertsPerDay, isFile: options.isFinal })
     this.#ranks = Array.from({ length: maxModels }, (_, index) => new RankSketch(state, `model-ranks-${index}`, 1))
@@ -159,6 +159,8 @@ export class Pipeline {
     const { watches = [] } = options
     const ofOwn = controlWatches(options.ignoresOwnControl ? [] : own.listed, watches)
     this.#monitors = watches.length + ofOwn.size > 0 ? new Monitors(state, watches, ofOwn) : undefined
+    const folding = this.#monitors?.folding
+    this.wallets = new OwnWallets({ state, own, rules: this.#rules, recipients: active, folding })
     this.#multiSends = new Set(
       options.watches?.flatMap(({ multiSend = [] }) => multiSend.map((one) => one.toLowerCase())),
     )
@@ -216,8 +218,9 @@ export class Pipeline {
     const unusual = this.#forecast.add(event)
     const deviation = unusual && { ...unusual, attackKind: ruleNumbers[unusual.detector] }
     const paid = ownPaymentsIn(event, party)
-    const addOutflows = () => this.wallets.addOutflows(event, 'live', paid)
-    const outflow = teachesNothing ? this.#state.tentatively(addOutflows) : addOutflows()
+    const addToWallets = () =>
+      [this.wallets.addApprovals(event), this.wallets.addOutflows(event, 'live', paid)] as const
+    const [approvals, outflow] = teachesNothing ? this.#state.tentatively(addToWallets) : addToWallets()
     const attack = isBookkeeping(transaction)
       ? undefined
       : this.#rules.find(event, [unusualPayment({ model, payment }, event, surroundings), outflow?.finding])
@@ -230,8 +233,9 @@ export class Pipeline {
     const outcome =
       outflow && !this.#hasOnlyMonitors ? { ...decided, ...this.#withLimit(decided, outflow, event) } : decided
     if (!teachesNothing && outcome.alert && isAtLeast(outcome.alert.severity, 'high')) outflow?.markPaged()
-    const { alert, withheld, assumedNew, folded } =
-      matches.length === 0 ? outcome : withMatches(outcome, matches, this.#assets)
+    const approved = this.wallets.withFindings(outcome, this.#hasOnlyMonitors ? [] : approvals, event)
+    const matched = matches.length === 0 ? approved : withMatches(approved, matches, this.#assets)
+    const { alert, withheld, assumedNew, folded } = this.wallets.withUnannounced(matched, event, paid)
     const rank = 1 - this.#scoreRanks.add(Math.max(finding.suspicion, suspicionOfTypedPayment * typed))
     const score = alert === undefined ? rank : Math.max(rank, 1 - outcome.tail)
     const beneficiary = beneficiaryOf(event)
@@ -251,6 +255,7 @@ export class Pipeline {
     const isAttack = isMarkedAsAttack || this.#rules.lessons.isAttack(transaction.hash)
     if (!isAttack) {
       this.#addPayments(event)
+      this.wallets.addApprovals(event)
       this.wallets.addOutflows(event, 'past')
     }
     // A past payment to a look-alike must not make it trusted.
@@ -271,7 +276,9 @@ export class Pipeline {
       const matches = this.#monitors?.inspect(event, this.#rules.surroundings) ?? []
       const isShown = attack !== undefined && this.#isWorthShowing(attack) && !this.#rules.isDismissed(attack, event)
       const found = { alert: isShown ? this.#rules.alertOf(attack, event) : undefined }
-      const { alert } = outflow ? this.#withLimit(found, outflow, event) : found
+      const limited = outflow ? this.#withLimit(found, outflow, event) : found
+      const held = [unspendableTransfer(event, this.#assets) ?? [], this.wallets.addApprovals(asNext)].flat()
+      const { alert } = this.wallets.withFindings(limited, held, event)
       return { subject, alert, matches, lacksRecord: outflow?.isJudgedAlone }
     })
   }

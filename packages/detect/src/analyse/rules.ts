@@ -3,6 +3,7 @@ import type { State } from '../store/state.ts'
 import type { Outcome, Withheld } from './alert.ts'
 import { AlertBudget } from './alert-budget.ts'
 import { detailsOf, storedPayments } from './alert-details.ts'
+import { defaultPricesText } from './default-prices.ts'
 import { type Detector, type Evidence, isLarge, type Surroundings, weightOf } from './detectors/detector.ts'
 import { detectors } from './detectors/detectors.ts'
 import { ruleNumbers } from './detectors/rule-numbers.ts'
@@ -333,11 +334,14 @@ export class Rules {
     const { assets } = this.surroundings
     const facts = [explain((amount) => amountText(amount, assets)).replace(/\.$/, '')]
     if (addresses > routineAddresses) facts.push(`${addresses - 1} other addresses raised the same suspicion before`)
+    const prices = defaultPricesText(finding, event, assets)
     const own = this.#own.involvedNames(finding, event)
     const affected = own.length > 0 ? own : this.#own.monitoredNames(finding)
     const concerned = [...new Set([...affected, ...this.#own.exploitedNames(finding, event)])]
     for (const name of concerned)
       facts.push(affected.includes(name) ? `this concerns your ${name}` : `your ${name} was involved`)
+    // For strangers, a price matters only where the alert states a value.
+    if (prices && (concerned.length > 0 || facts[0]?.includes('dollars'))) facts.push(prices)
     const losses = allLossesOf(finding)
     const payments = losses.length > 0 ? losses : this.#paymentsOf(actor, event)
     const isOfMonitor = detector === 'drained-contract' && own.length === 0 && affected.length > 0

@@ -5,10 +5,12 @@ import { addOpenApiRoute } from '@windlass/service/openapi'
 import type { DetectorMetrics } from '../analyse/batch-scorer.ts'
 import type { Detector } from '../analyse/detector.ts'
 import type { DetectorConfig } from '../schemas/detector-config.ts'
+import type { AnnouncementStore } from '../store/announcements.ts'
 import type { LabelStore } from '../store/label-store.ts'
 import type { RedisState } from '../store/redis/redis-connection.ts'
 import type { Webhooks } from '../store/webhooks.ts'
 import { addAlertStreamRoute, addWebhookRoutes } from './alert-routes.ts'
+import { addAnnouncementRoute } from './announcement-route.ts'
 import { addAnomalyRoutes, addUndoneBlocksRoute, type ScoredStores } from './anomaly-routes.ts'
 import { readyChecks, startupChecks } from './health-checks.ts'
 import { addLabelRoutes } from './label-routes.ts'
@@ -28,6 +30,7 @@ export interface AddRoutesOptions {
   readonly metrics: DetectorMetrics
   readonly predictions: PredictionCache
   readonly labels: LabelStore
+  readonly announcements: AnnouncementStore
   readonly find: ScoredStores['find']
   /** `undefined` if none are configured. */
   readonly webhooks: Webhooks | undefined
@@ -64,6 +67,8 @@ export function addRoutes(options: AddRoutesOptions): void {
   const { model, scorer } = detector
   const { anomalies } = scorer
   addPredictRoutes(app, model, { predictions, now })
+  // Without keys, anyone could announce the thefts of a later day.
+  addAnnouncementRoute(app, apiKeys.length > 0 ? options.announcements : undefined, config.ownAddresses)
   addAnomalyRoutes(app, { anomalies, labels, find }, config.monitors?.map(({ name }) => name) ?? [])
   addUndoneBlocksRoute(app, scorer.droppedBlocks)
   addModelRoutes(app, model, { settings: config, now })

@@ -40,8 +40,20 @@ export function startupChecks({ model }: Detector): HealthCheck[] {
  */
 export function readyChecks(options: ReadyChecksOptions): DegradableCheck[] {
   const { detector, redis } = options
-  const checks = [modelCheck(detector.model), ...detector.sources.map((source) => sourceCheck(source, options))]
+  const checks = [
+    modelCheck(detector.model),
+    ...detector.sources.map((source) => sourceCheck(source, options)),
+    ...announcementChecks(detector),
+  ]
   return redis === undefined ? checks : [...checks, cacheCheck(redis, options.nowMs)]
+}
+
+/** Fails for a contract with `announces`, which would promise pages that cannot come. */
+function announcementChecks({ announcements }: Detector): DegradableCheck[] {
+  const [contract] = announcements.contracts
+  if (contract === undefined) return []
+  const reason = `${contract.name} ${contract.address} is a contract, which sends no transactions. Remove its \`announces\`, and give it a \`dailyLimit\``
+  return [{ name: 'announcements', state: 'fail', reason, isDegraded: true }]
 }
 
 function modelCheck({ current, training }: ActiveModel): HealthCheck {

@@ -28,11 +28,11 @@ export function addPredictRoutes(app: ServerApp, model: ActiveModel, { predictio
       return hash === prediction.hash ? prediction : { ...prediction, hash }
     })
   }
-  const one = route('reader', 'Judges one transaction by the model, the rules and the monitors', {
+  const one = route(['reader', 'announcer'], 'Judges one transaction by the model, the rules and the monitors', {
     body: requestSchema,
     answer: predictionSchema,
   })
-  const batch = route('reader', 'Judges up to 1,000 transactions', {
+  const batch = route(['reader', 'announcer'], 'Judges up to 1,000 transactions', {
     body: batchRequestSchema,
     answer: predictBatchResponseSchema,
   })

@@ -9,8 +9,13 @@ import { issuesText } from '../read/transactions/read-transaction.ts'
 export type ServerApp = HttpServer['app']
 
 /** Returns the configuration of a route: who may use it, and what the OpenAPI document says about it. */
-export function route(role: ApiRole, summary: string, schemas: Omit<RouteDescription, 'summary'>) {
-  return { config: { role, description: { summary, ...schemas } } }
+export function route(
+  roles: ApiRole | readonly [ApiRole, ApiRole],
+  summary: string,
+  schemas: Omit<RouteDescription, 'summary'>,
+) {
+  const [role, otherRole] = typeof roles === 'string' ? [roles] : roles
+  return { config: { role, otherRole, description: { summary, ...schemas } } }
 }
 
 const statusOfCode: Readonly<Record<string, number>> = {
@@ -19,6 +24,7 @@ const statusOfCode: Readonly<Record<string, number>> = {
   DETECT_LABEL_UNKNOWN: 404,
   DETECT_MODEL_UNKNOWN: 404,
   DETECT_TRANSACTION_UNKNOWN: 404,
+  DETECT_ANNOUNCEMENT_LATE: 409,
   DETECT_BROKER_AWAY: 503,
   DETECT_MODEL_NOT_READY: 503,
   DETECT_REDIS_AWAY: 503,

@@ -46,6 +46,7 @@ export async function streamStatus(
   const found = [
     ...failedChecks.flatMap(({ name, reason }) => condition('impaired', `${name}: ${reason}`)),
     ...sources.flatMap((source) => condition('source-blind', blindText(source), source.name)),
+    ...detector.announcements.problems.flatMap((text) => condition('impaired', text)),
     ...detector.monitorProblems.flatMap((text) => condition('impaired', text)),
     ...(monitors ?? []).flatMap((monitor) => condition('monitor-cannot-match', cannotMatchText(monitor), monitor.name)),
     ...(detector.sight?.impairments ?? []).flatMap((text) => condition('impaired', text)),

@@ -124,6 +124,10 @@ const ownEntrySchema = z.strictObject({
     .describe('An address, or a list of them that is one payer, with one record and one limit'),
   name: z.string().min(1),
   dailyLimit: setLimitSchema.optional(),
+  announces: z
+    .boolean()
+    .optional()
+    .describe('Whether its service announces each transaction, so that any other payment or approval pages'),
 })
 
 export const detectorSettingsSchema = z.strictObject({
@@ -273,7 +277,19 @@ export const detectorConfigSchema = z
       .describe('Receives the errors that this process logs'),
     redis: redisConfigSchema.optional().describe('Where replicas share anomalies; in memory if omitted'),
   })
-  .superRefine(({ role, sources, redis, parallelScoring, rules, monitors = [], ownAddresses, assets }, context) => {
+  .superRefine((config, context) => {
+    const { role, sources, redis, parallelScoring, rules, monitors = [], ownAddresses, assets, apiKeys = [] } = config
+    const announces = ownAddresses?.some((entry) => entry.announces) === true
+    if (announces && role !== 'consumer' && !apiKeys.some((key) => key.role === 'announcer' || key.role === 'admin'))
+      context.addIssue({
+        code: 'custom',
+        message: 'a key with the role announcer: a wallet announces',
+        path: ['apiKeys'],
+      })
+    if (announces && role === 'api' && redis === undefined)
+      context.addIssue({ code: 'custom', message: 'an address: announcements must reach a consumer', path: ['redis'] })
+    if (announces && rules === false)
+      context.addIssue({ code: 'custom', message: 'true: announcements are checked with the rules', path: ['rules'] })
     for (const { path, known } of unknownLimitUnits({ ownAddresses, assets }))
       context.addIssue({ code: 'custom', message: `usd, or the name of an asset: ${known.join(', ')}`, path })
     if (rules === false && parallelScoring !== true)

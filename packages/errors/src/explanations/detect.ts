@@ -1,5 +1,9 @@
 /** Explains the errors of the detector. */
 export const detectErrors = {
+  DETECT_ANNOUNCEMENT_LATE: [
+    'A transaction was announced after the detector had read it (HTTP 409), so its page stands. Wait for the answer to',
+    'each announcement before you send its transaction.',
+  ],
   DETECT_BAD_REQUEST: [
     'A request to the API lacks a field or has an invalid value (HTTP 400). Nothing was scored. The message names each',
     'field; correct them and send the request again.',

@@ -1,4 +1,5 @@
 import type { StackFinding } from '../finding.ts'
+import { checkAnnouncements } from './announcements.ts'
 import { checkBackupCommands, checkBackups, checkSchedules } from './backups.ts'
 import { checkBuilds } from './builds.ts'
 import { checkAutoscaling, checkCaches, checkConfigSize, checkResources, checkVolumes } from './capacity.ts'
@@ -49,6 +50,7 @@ const everywhere: readonly Check[] = [
   checkReceivers,
   checkDetectorRules,
   checkDailyLimits,
+  checkAnnouncements,
   checkVariableForms,
   checkOwnPrograms,
   checkPostgres,

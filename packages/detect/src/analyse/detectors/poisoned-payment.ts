@@ -15,19 +15,20 @@ export const poisonedPayment: Detector = {
   name: 'poisoned-payment',
   nextStep: 'Tell the sender at once, and ask the exchanges that the money reaches to freeze it.',
   inspect(event, surroundings) {
-    const { history, assets } = surroundings
+    const { history, assets, isListed } = surroundings
     const { sender, movements, subject } = event
     for (const movement of movements) {
       const { from, to, amount } = movement
-      if (amount === 0 || !isSameAddress(from, sender) || isForgeable(movement, from, { event, history, assets }))
-        continue
-      const found = findResemblance({ event, movement, surroundings, wallet: from, stranger: to })
+      // A Safe pays in the transactions of its signers.
+      const isPayment = isSameAddress(from, sender) || isListed(from)
+      if (amount === 0 || !isPayment || isForgeable(movement, from, { event, history, assets })) continue
+      const found = findResemblance({ event, movement, surroundings, wallet: from, stranger: to, isPayment })
       if (found === undefined || found.suspicion < minSuspicion) continue
       const isSimulated = isSimulatedLookAlike(subject.transaction.to ?? '')
       const lossUsd = movement.token && assets.usdOf(movement)
       const harm = movement.token === undefined ? 1 + harmOf(history, amount) : harmOfUsd(lossUsd ?? lossLevels.theft)
       return {
-        actor: sender,
+        actor: from,
         suspicion: found.suspicion,
         harm: isSimulated ? 0 : Math.max(1, harm),
         lossUsd: assets.usdOf(movement),

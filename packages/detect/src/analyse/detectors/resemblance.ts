@@ -25,12 +25,13 @@ export function findResemblance(options: {
   readonly surroundings: Surroundings
   readonly wallet: Address
   readonly stranger: Address
+  /** Whether the wallet pays by its own will; by default, whether it sends the transaction. */
+  readonly isPayment?: boolean
 }): Resemblance | undefined {
-  const { event, movement, surroundings, wallet, stranger } = options
+  const { event, movement, surroundings, wallet, stranger, isPayment = isSameAddress(event.sender, wallet) } = options
   const { history, trust, assets, isOwn } = surroundings
   const { recipients, senders, payments } = history.accountOf(wallet)
   if (recipients + senders === 0) return undefined
-  const isPayment = isSameAddress(event.sender, wallet)
   const relation = history.relationOf(wallet, stranger)
   if (relation !== undefined && !isPayment) return undefined
   const known = history.lookAlikeOf(wallet, stranger)
@@ -46,7 +47,8 @@ export function findResemblance(options: {
   const isConvincing = isPayment && known.relation.paid > 0 && (isOwn(wallet) || !isService(account))
   if (account.earlierSent > history.accountOf(known.address).earlierSent && !isConvincing) return undefined
   // Dust from a stranger is unusual, and so are transfers that the owner did not send.
-  const isUsual = isSameAddress(movement.from, event.sender) && (isPayment || !isDust(movement, event))
+  const isUsual =
+    isSameAddress(movement.from, isPayment ? wallet : event.sender) && (isPayment || !isDust(movement, event))
   // The counts of peers decay within days, but any address that the wallet has ever paid can match by chance.
   const candidates = Math.max(recipients + senders, payments)
   const suspicion = perDigit * known.digits - Math.log10(1 + candidates) - (isUsual ? usualPayment : 0)

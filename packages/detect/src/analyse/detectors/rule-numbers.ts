@@ -27,6 +27,8 @@ export const ruleNumbers = {
   fees: 20,
   'known-attacker': 21,
   'similar-attack': 22,
+  'large-approval': 23,
+  unannounced: 24,
 } as const
 
 export type RuleName = keyof typeof ruleNumbers

@@ -63,7 +63,8 @@ export function withPayment(event: ChainEvent, assets: Assets, history?: Payment
     }
   }
   // Naming the fields is many times as fast as a spread with a further field.
-  const { transaction, baseFeePerGasWei, blockHash, index, sentInBlock, receivedInBlock, readings } = subject
+  const { transaction, baseFeePerGasWei, blockHash, index, sentInBlock, receivedInBlock, readings, announcement } =
+    subject
   return {
     transaction,
     baseFeePerGasWei,
@@ -72,6 +73,7 @@ export function withPayment(event: ChainEvent, assets: Assets, history?: Payment
     sentInBlock,
     receivedInBlock,
     readings,
+    announcement,
     payment,
   } satisfies Required<FeatureSubject>
 }
@@ -114,7 +116,7 @@ function addTo(
 }
 
 /** Returns the coins that a new contract gets, which no movement shows. Address zero stands for the contract. */
-function endowmentOf({ sender, target, subject: { transaction } }: ChainEvent): Movement | undefined {
+export function endowmentOf({ sender, target, subject: { transaction } }: ChainEvent): Movement | undefined {
   if (target !== undefined || transaction.isFailed) return undefined
   return { from: sender, to: addressZero, token: undefined, amount: Number(transaction.valueWei) / weiPerCoin }
 }

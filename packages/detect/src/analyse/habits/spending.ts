@@ -1,8 +1,14 @@
-import { type Address, addressKey, addressZero, isSameAddress, parseAddress } from '../history/address.ts'
+import { type Address, addressKey, addressZero, isSameAddress } from '../history/address.ts'
 import { sumOf } from '../history/assets.ts'
 import type { ChainEvent } from '../history/chain-event.ts'
 import type { Movement } from '../history/movement.ts'
-import { hidesRecipients, isUnwrappedForUnknown, ownBalanceOf, type PartyContext } from '../losses/own-movements.ts'
+import {
+  hidesRecipients,
+  isOwnAct,
+  isUnwrappedForUnknown,
+  ownBalanceOf,
+  type PartyContext,
+} from '../losses/own-movements.ts'
 import type { OwnPayment, OwnPayments } from '../losses/own-payments.ts'
 import {
   type AppliedLimit,
@@ -111,17 +117,6 @@ export function spendingsOf(
       isJudgedAlone,
     }
   })
-}
-
-/** Returns whether an own address takes part directly, so that no stranger has merely used an approval. */
-function isOwnAct(
-  { from, token }: Pick<Movement, 'from' | 'token'>,
-  event: ChainEvent,
-  { own }: PartyContext,
-): boolean {
-  const { sender, target, subject } = event
-  if (token === undefined || own.isListed(sender) || (target !== undefined && own.isListed(target))) return true
-  return subject.transaction.logs?.some(({ address }) => isSameAddress(parseAddress(address), from)) === true
 }
 
 /** Adds a spending to the totals of its recipients and of its payer. Returns its payments, those to new recipients first. */

@@ -20,6 +20,6 @@ export class UnjudgedAssets {
   get note(): string | undefined {
     if (this.#names.size === 0) return undefined
     const names = [...this.#names, ...(this.#hasMore ? ['more'] : [])].join(', ')
-    return `without a price or a real balance, payments of own addresses in these assets were not judged: ${names}; unless they are spam, give them a price under \`assets\`, or read a node`
+    return `payments of own addresses in these assets were not judged: ${names}; unless they are spam, list them under \`assets\`, and give them a price or read a node`
   }
 }

@@ -178,7 +178,7 @@ describe('the learned limit', () => {
     ['a theft in parts, at each doubling', split(50, 4_000), [11, 23, 47]],
     ['a smaller theft after a large sweep', [pay('vault', 5e6), pay('customer', 500), pay('thief', 50_000)], [0, 2]],
     ['a theft after dust', [pay('thief', 10), pay('thief', 50_000, 2 * day)], [1]],
-    ['a new partner, once', times(20, () => pay('partner', 60_000, day)), [0]],
+    ['a new partner, for a week', times(20, () => pay('partner', 60_000, day)), [0, 1, 2, 3, 4, 5, 6]],
     ['twice the usual sweep, and more customers', [pay('custodian', 400_000), ...split(11, 4_000)], []],
     [
       'a wallet without a history, from the floor',
@@ -219,7 +219,7 @@ describe('the learned limit', () => {
 
   test.each(['attack', 'benign'] as const)('is raised by two large payments, until they are labelled %s', (verdict) => {
     const { pagesOf, pages, label, limits } = watch()
-    const large = pagesOf([pay('first', 1e6), pay('second', 1e6, day), pay('customer', 1, day)])
+    const large = pagesOf([pay('first', 1e6), pay('second', 1e6, day), pay('customer', 1, 7 * day)])
     expect(limits()).toMatchObject([{ amount: 2e6 }])
     label(verdict, large)
     expect(limits()).toMatchObject([forOne, { amount: 48_000 }])

@@ -76,7 +76,7 @@ export function unusualOutflow(paid: OwnPayments, event: ChainEvent, context: Ou
     return judge({ ...spending, receipts, limits: allLimitsOf(spending, receipts) }, event, context) ?? []
   })
   for (const { owner: from, token, amount } of unconfirmed)
-    if (event.subject.readings === undefined) onUnjudged?.({ from, token, amount })
+    if (event.subject.readings === undefined || ownBalanceOf(event, from, token)) onUnjudged?.({ from, token, amount })
   for (const { owner: payer, token, amount } of ownChangesIn(event, own)) {
     const key = { payer, asset: token ?? addressZero, atSeconds: event.atSeconds }
     const stored = outflows.balanceOf(key)

@@ -32,6 +32,8 @@ export class Assets {
   readonly addresses: readonly Address[]
   /** Says which prices apply if the chain is unknown, as the end of a sentence. */
   readonly priceNote: string | undefined
+  /** The addresses of the tokens whose price the user has set. */
+  readonly #pricedByUser: ReadonlySet<string>
   readonly #byTail: ReadonlyMap<number, readonly (Token & { readonly parsed: Address })[]>
 
   /** @param own Tokens besides the common ones. One that is also common keeps its price unless it has its own. */
@@ -44,6 +46,7 @@ export class Assets {
       const address = token.address.toLowerCase()
       tokens.set(address, { ...token, usd: token.usd ?? tokens.get(address)?.usd })
     }
+    this.#pricedByUser = new Set(own.flatMap(({ address, usd }) => (usd === undefined ? [] : address)))
     const all = [...tokens.values()].map((token) => ({ ...token, parsed: parseAddress(token.address) }))
     this.addresses = all.map(({ parsed }) => parsed)
     this.#byTail = Map.groupBy(all, ({ parsed }) => parsed.tail)
@@ -72,6 +75,12 @@ export class Assets {
     const known = this.#find(token)
     if (!known?.usd) return undefined
     return (token === undefined ? amount : amount / 10 ** known.decimals) * known.usd
+  }
+
+  /** Returns the dollars of a whole coin or token, unless it has no price or the user has set it. */
+  defaultPriceOf(token: Address | undefined): number | undefined {
+    const known = this.#find(token)
+    return known?.usd && !this.#pricedByUser.has(known.address) ? known.usd : undefined
   }
 
   #find(token: Address = addressZero): Token | undefined {

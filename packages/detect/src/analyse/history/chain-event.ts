@@ -21,6 +21,8 @@ export interface ChainEvent {
   readonly selector: string
   readonly movements: readonly Movement[]
   readonly approvals: readonly Approval[]
+  /** Logged approvals of tokens that their owner also pays. They may only show what is left of an earlier approval. */
+  readonly allowancesLeft: readonly Approval[]
   /** Ether that was wrapped or unwrapped, as wrapped ether from or to address zero. */
   readonly wraps: readonly Movement[]
   /** The gains and losses of all parties. */
@@ -51,10 +53,10 @@ export function chainEventOf(
   const selector = input.length < 10 ? '0x' : input.slice(0, 10).toLowerCase()
   const isMultiSend = (address: string) =>
     Boolean(isPublishedMultiSend(address) || multiSends?.has(address) || read.readings?.multiSends.has(address))
-  const effects: Logged = { movements: [], approvals: [], wraps: [] }
+  const effects: Logged = { movements: [], approvals: [], allowancesLeft: [], wraps: [] }
   if (isFailed !== true)
     addEffects(subject.transaction, { sender, target, selector, isMultiSend, wrapper: assets.wrapper }, effects)
-  const { movements, approvals, wraps } = effects
+  const { movements, approvals, allowancesLeft, wraps } = effects
   // The coins of wrapped ether belong to its holders.
   const isNoWrapper = ({ address }: Party) => !isSameAddress(address, assets.parsedWrapper)
   return {
@@ -66,6 +68,7 @@ export function chainEventOf(
     selector,
     movements,
     approvals,
+    allowancesLeft,
     wraps,
     ledger: ledgerOf(wraps.length === 0 ? movements : [...movements, ...wraps], assets).filter(isNoWrapper),
     isMultiSend,

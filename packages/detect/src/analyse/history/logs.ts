@@ -37,6 +37,7 @@ export function withoutCoinLogs(transaction: Transaction): Transaction {
 export interface Logged {
   readonly movements: Movement[]
   readonly approvals: Approval[]
+  readonly allowancesLeft: Approval[]
   /** Wrapped ether that was created from address zero, or destroyed there. */
   readonly wraps: Movement[]
 }
@@ -45,7 +46,7 @@ export interface Logged {
 export function readLogs(
   logs: readonly TransactionLog[],
   wrapper: string,
-  { movements, approvals, wraps }: Logged,
+  { movements, approvals, allowancesLeft, wraps }: Logged,
 ): void {
   const allowances: Approval[] = []
   for (const { address, topics, data } of logs) {
@@ -85,7 +86,9 @@ export function readLogs(
   // Many tokens log what is left of an allowance whenever a part of it is spent.
   const keyOf = (owner: Address, token: Address | undefined) => hashOf(owner.head, owner.tail, token?.tail)
   const spent = new Set(movements.map(({ from, token }) => keyOf(from, token)))
-  for (const allowance of allowances) if (!spent.has(keyOf(allowance.owner, allowance.token))) approvals.push(allowance)
+  for (const allowance of allowances)
+    if (spent.has(keyOf(allowance.owner, allowance.token))) allowancesLeft.push(allowance)
+    else approvals.push(allowance)
 }
 
 /** A set would hash all 66 characters of each topic, while a comparison ends at the first difference. */

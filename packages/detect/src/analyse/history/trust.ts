@@ -1,10 +1,11 @@
 import type { Region, State } from '../../store/state.ts'
-import { type Address, fullAddress, isSameAddress } from './address.ts'
+import { type Address, isSameAddress } from './address.ts'
 import type { Assets } from './assets.ts'
 import { type ChainEvent, isDust } from './chain-event.ts'
 import type { History } from './history.ts'
 import type { Movement } from './movement.ts'
 import { firstField, hashOf, RecordTable, seenAtField } from './record-table.ts'
+import { hasActed } from './safe-receipts.ts'
 
 /** An earlier payment below this share of a later one was only a test. */
 const testShare = 0.1
@@ -104,8 +105,7 @@ export function isForgeable(
   }: { readonly event: ChainEvent; readonly history?: History | undefined; readonly assets: Assets },
 ): boolean {
   if (token === undefined || assets.named({ token, amount: 1 }).name !== null) return false
-  const { isSenderAssumed, logs = [] } = event.subject.transaction
+  const { isSenderAssumed } = event.subject.transaction
   if (!isSenderAssumed && (isSameAddress(party, event.sender) || isSameAddress(party, event.target))) return false
-  const address = fullAddress(party)
-  return !history?.relationOf(party, token)?.calledInBlock && !logs.some((log) => log.address === address)
+  return !history?.relationOf(party, token)?.calledInBlock && !hasActed(party, event)
 }

@@ -17,7 +17,6 @@ export function addArrivals(event: ChainEvent, context: PartyContext): void {
     const holders = changes.filter((one) => isSameAddress(one.token, token))
     const isAskedFor = bought.length > 0 || holders.some((one) => isKnownToOwner(one.owner, token, event, context))
     if (amount > 0 && isAskedFor) arrivals.markAskedFor(holding)
-    else arrivals.addUnasked(holding, amount)
     const usd = bought.reduce((sum, one) => sum + (one.unitUsd ?? 0) * one.amount, 0)
     if (amount > 0 && usd > 0) arrivals.setCostOfUnitsReceived(token, event, usd)
   }

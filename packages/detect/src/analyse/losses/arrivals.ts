@@ -6,13 +6,14 @@ import { firstField, groupByLast, hashOf, RecordTable, seenAtField } from '../hi
 import { allOwnAddresses, type OwnAddresses } from '../own-addresses.ts'
 
 const records = 8_192
-const field = { unasked: firstField, isAskedFor: firstField + 1 }
+/** The field before it is unused, and keeps the layout of stored snapshots. */
+const field = { isAskedFor: firstField + 1 }
 const costField = firstField
 const version = 1
 
 /** The layouts of 0.6.0. A record begins with the four numbers of its key. */
 const earlierPair = { paidAt: 8, fields: 13 }
-const earlierHolding = { balance: 5, receivedAt: 7, fields: 8 }
+const earlierHolding = { receivedAt: 7, fields: 8 }
 
 /** The tokens of one own address at some time. */
 interface Holding {
@@ -21,7 +22,7 @@ interface Holding {
   readonly atSeconds: number
 }
 
-/** Remembers how the own addresses got their tokens without a price: unasked, by their own act, or as single units for some cost. */
+/** Remembers which tokens without a price the own addresses got by their own act, and what single units cost them. */
 export class Arrivals {
   readonly #own: OwnAddresses
   readonly #tokens: RecordTable
@@ -58,7 +59,6 @@ export class Arrivals {
       if (!isDue(owner) || atSeconds === 0) return
       const holding = { owner, token: { head: tokenHead, tail: tokenTail }, atSeconds }
       if (this.#earlierPayments.has(`${addressKey(owner)} ${atSeconds}`)) this.markAskedFor(holding)
-      else this.addUnasked(holding, read(earlierHolding.balance))
     })
   }
 
@@ -72,20 +72,8 @@ export class Arrivals {
     return this.#read(owner, token, field.isAskedFor) === 1
   }
 
-  /** Returns how much of a holding arrived in transactions in which the party took no part. */
-  unaskedOf(owner: Address, token: Address): number {
-    return this.#read(owner, token, field.unasked)
-  }
-
   markAskedFor(holding: Holding): void {
     this.#tokens.numbers[this.#open(holding) + field.isAskedFor] = 1
-  }
-
-  /** Adds an arrival, or subtracts a loss. */
-  addUnasked(holding: Holding, amount: number): void {
-    const earlier = this.unaskedOf(holding.owner, holding.token)
-    if (amount > 0 || earlier > 0)
-      this.#tokens.numbers[this.#open(holding) + field.unasked] = Math.max(0, earlier + amount)
   }
 
   /** Divides a cost in dollars among the single units of a token that reach the party in a transaction. */

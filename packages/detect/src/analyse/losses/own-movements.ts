@@ -4,11 +4,11 @@ import { balanceKey, type ChainEvent } from '../history/chain-event.ts'
 import type { History } from '../history/history.ts'
 import { isVoid, netOf, partyIn } from '../history/ledger.ts'
 import type { Movement, Payment } from '../history/movement.ts'
+import { hasActed, safeReceiptsIn } from '../history/safe-receipts.ts'
 import { isForgeable } from '../history/trust.ts'
 import type { OwnAddresses } from '../own-addresses.ts'
 import type { Arrivals } from './arrivals.ts'
 import { roundingShare } from './net-transfers.ts'
-import { safeReceiptsIn } from './safe-receipts.ts'
 
 /** Interest makes a debt token's burn differ from its repayment by up to this share. */
 const interestShare = 0.2
@@ -31,7 +31,7 @@ interface OwnMovements {
   readonly movements: readonly Movement[]
   /** The recipients of repayments. */
   readonly lenders: readonly Address[]
-  /** The losses that anyone could have logged, and that no real balance confirms. */
+  /** The losses that anyone could have logged. */
   readonly unconfirmed: readonly OwnChange[]
 }
 
@@ -49,7 +49,8 @@ export function ownMovementsIn(event: ChainEvent, context: PartyContext): OwnMov
   const doubted = holdings.flatMap((movements) => {
     const { from: owner, token } = movements[0] as Movement
     const change = { owner, token, amount: netOf(partyIn(event.ledger, owner), token) }
-    return isUnconfirmed(change, event, context) ? [{ change, movements }] : []
+    // The maker of a token also decides which balances it reports, so these confirm nothing.
+    return token === undefined || isKnownToOwner(owner, token, event, context) ? [] : [{ change, movements }]
   })
   const repayments = repaymentsIn(logged, context)
   const unreal = new Set([...doubted.flatMap(({ movements }) => movements), ...repayments.map(({ debt }) => debt)])
@@ -105,11 +106,15 @@ function repaymentsIn(movements: readonly Movement[], { own, assets, arrivals }:
   })
 }
 
-function isUnconfirmed({ owner, token, amount }: OwnChange, event: ChainEvent, context: PartyContext): boolean {
-  if (token === undefined || isKnownToOwner(owner, token, event, context)) return false
-  // The sender of a spam token can also take it back. A balance that arrived unasked confirms nothing.
-  const unasked = context.arrivals?.unaskedOf(owner, token) ?? Number.POSITIVE_INFINITY
-  return amount >= 0 || (ownBalanceOf(event, owner, token) ?? 0) <= (1 + roundingShare) * unasked
+/** Returns whether an own address takes part directly, so that no stranger has merely used an approval. */
+export function isOwnAct(
+  { from, token }: Pick<Movement, 'from' | 'token'>,
+  event: ChainEvent,
+  { own }: PartyContext,
+): boolean {
+  const { sender, target } = event
+  if (token === undefined || own.isListed(sender) || (target !== undefined && own.isListed(target))) return true
+  return hasActed(from, event)
 }
 
 /** Returns whether a token is certainly no spam: it has a name, the party takes part in the transaction, or it once asked for it. */

@@ -21,7 +21,7 @@ export interface OwnPayments {
   readonly payments: readonly OwnPayment[]
   /** All that others gave the own addresses in the same transaction. */
   readonly received: readonly Amount[]
-  /** The losses that anyone could have logged, and that no real balance confirms. */
+  /** The losses that anyone could have logged. */
   readonly unconfirmed: readonly OwnChange[]
 }
 

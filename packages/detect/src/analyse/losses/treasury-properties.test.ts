@@ -168,7 +168,7 @@ test('deposits at a drifting share price are quiet, and neither they nor small o
   await fc.assert(property, runs)
 })
 
-test('seeing an asset arrive never hides its loss, unless it came unasked', async () => {
+test('the loss of an asset that the party asked for pages, even if more of it came unasked', async () => {
   const arrivals = {
     deposit: (amount: number): Step => ({ logs: business.deposit(amount) }),
     'purchase through a solver': (amount: number): Step => ({
@@ -191,9 +191,6 @@ test('seeing an asset arrive never hides its loss, unless it came unasked', asyn
       sender: addressFrom('used address'),
     }
     const options = { dailyLimit, balances: { [usd]: 3e6 } }
-    const unseeing = new Treasury(options)
-    for (const step of past) unseeing.execute(step)
-    expect((await unseeing.pages([theft]))[0]).toBeDefined()
     expect(await lastPage(options, [...past, theft])).toBeDefined()
   })
   await fc.assert(property, runs)

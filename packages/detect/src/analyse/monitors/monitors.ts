@@ -68,6 +68,11 @@ export class Monitors {
     this.#ofOwn = new Map([...ofOwn].map(([address, watch]) => [address, prepare(watch)]))
   }
 
+  /** The memory of recent alerts, which other floods share. */
+  get folding(): Folding {
+    return this.#folding
+  }
+
   /** Returns what the monitors see in a transaction. Must be called before it is added to the history. */
   inspect(event: ChainEvent, known: Known): Match[] {
     const { transaction } = event.subject

@@ -176,13 +176,13 @@ describe('a token without a price', () => {
   })
 })
 
-test('half of the real balance pages below a higher limit, but not below the floor', async () => {
+test('nine tenths of the real balance page below a higher limit, but not below the floor', async () => {
   const send = (coins: bigint, held: bigint) =>
     watch(1e9).mine([{ from: hot, to: thief, wei: coins * coin }], {
       [hot]: [held * coin, (held - coins) * coin - fee],
     })
-  expect(await send(50n, 100n)).toMatchObject([{ limit: { amount: 50, unit: 'ETH', origin: 'balance' } }])
-  expect([await send(49n, 100n), await send(3n, 4n)]).toEqual([[], []])
+  expect(await send(90n, 100n)).toMatchObject([{ limit: { amount: 90, unit: 'ETH', origin: 'balance' } }])
+  expect([await send(89n, 100n), await send(3n, 3n)]).toEqual([[], []])
 })
 
 test('sales of a token without a price page once they reach a twentieth of the balance', async () => {

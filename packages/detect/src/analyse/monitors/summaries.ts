@@ -97,7 +97,7 @@ function alertOf({ first, matches, worst, conditions }: Summary, named: number, 
     ...anomalyOf(linked),
     conditions: conditions.length > 0 ? conditions : undefined,
     scoredAtMs: nowMs,
-    explanation: `${first.monitors?.join(' and ')} matched ${count} in ${blocks}${quoted}`,
+    explanation: `${first.monitors?.join(' and ') ?? `The rule ${first.detector}`} matched ${count} in ${blocks}${quoted}`,
     summary: {
       matches: matches.length,
       hashes: matches.slice(0, listedHashes).map(({ hash }) => hash),

@@ -22,6 +22,8 @@ export interface FeatureSubject {
   readonly payment?: Payment | undefined
   /** What was read from the node for monitors. */
   readonly readings?: Readings | undefined
+  /** Present if its sender announces its transactions, and no announcement of this one was found. */
+  readonly announcement?: 'missing' | 'unreadable' | undefined
 }
 
 /** A stand-in transaction for a whole block. Monitors report on it what they cannot attribute to a real one. */

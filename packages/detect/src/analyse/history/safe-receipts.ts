@@ -1,7 +1,7 @@
-import { type Address, addressInWord, fullAddress } from '../history/address.ts'
-import { amountInWord, wordDigits } from '../history/amount-in-word.ts'
-import type { ChainEvent } from '../history/chain-event.ts'
-import type { Movement } from '../history/movement.ts'
+import { type Address, addressInWord, fullAddress } from './address.ts'
+import { amountInWord, wordDigits } from './amount-in-word.ts'
+import type { ChainEvent } from './chain-event.ts'
+import type { Movement } from './movement.ts'
 
 /** SafeReceived(sender, value), which a Safe logs from version 1.3 on. */
 const safeReceived = '0x3d0ce9bfc3ed7d6862dbb28b2dea94561fe714a1b4d019aa8af39730d1ad7c3d'
@@ -14,5 +14,13 @@ export function safeReceiptsIn({ subject }: ChainEvent, safe: Address): Movement
     address === logger && topic === safeReceived && sender !== undefined && data.length === 2 + wordDigits
       ? [{ from: addressInWord(sender, 2), to: safe, token: undefined, amount: amountInWord(data, 2) / weiPerCoin }]
       : [],
+  )
+}
+
+/** Returns whether a contract has logged anything but a receipt of coins, which anyone can send it. */
+export function hasActed(contract: Address, { subject }: ChainEvent): boolean {
+  const logger = fullAddress(contract)
+  return (subject.transaction.logs ?? []).some(
+    ({ address, topics }) => address === logger && topics[0] !== safeReceived,
   )
 }
