@@ -74,11 +74,11 @@ export const areas: Readonly<Record<string, Area>> = {
   },
   wallets: {
     sources: [
-      'detect/src/analyse/habits/{daily-limits,exchange-rates,outflows,spending,unpaged-outflows,unusual-outflow}',
+      'detect/src/analyse/habits/{daily-limits,exchange-rates,outflows,payers,spending,unpaged-outflows,unusual-outflow,waiting-days}',
       'detect/src/analyse/losses/{add-arrivals,allowances,arrivals,hidden-links,net-transfers,own-*s,pour,proceeds}',
     ],
     tests: [
-      'detect/src/analyse/habits/{daily-limits,unusual-outflow}',
+      'detect/src/analyse/habits/{daily-limits,limit-properties,unusual-outflow}',
       'detect/src/analyse/losses/{arrivals,own-*,treasury-properties}',
     ],
   },
