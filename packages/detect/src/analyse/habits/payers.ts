@@ -40,13 +40,14 @@ export class Payers {
   /** The present addresses, followed by the former ones, whose labels still count. */
   #rows = new Map<string, Row>()
   #ofEntries = new Map<OwnEntry, Payer>()
-  #ids = new Set<string>()
+  /** The addresses of the rows and the IDs, by their tails, which are fast to look up. */
+  #known: ReadonlyMap<number, readonly Address[]> = new Map()
   /** The rows of the snapshot that is being restored. */
   readonly #stored = new Map<string, Row>()
 
   constructor(state: State, own: OwnAddresses) {
     this.#own = own
-    const rows = rowStep * Math.ceil((2 * own.listed.length) / rowStep)
+    const rows = rowStep * Math.max(1, Math.ceil((2 * own.listed.length) / rowStep))
     // The rows of a snapshot depend on its settings, so they are read one by one, and never copied.
     this.#region = state.region(regionName, rows * fields, fields, () => {})
     state.migrate(regionName, fields, ([head = 0, tail = 0, idHead = 0, idTail = 0], read) => {
@@ -69,7 +70,7 @@ export class Payers {
 
   /** Returns whether an address is or was an own one, or is the ID of a payer. */
   knows(address: Address): boolean {
-    return this.#rows.has(addressKey(address)) || this.#ids.has(addressKey(address))
+    return this.#known.get(address.tail)?.some(({ head }) => head === address.head) === true
   }
 
   /** Gives each entry its payer. Must follow a restore. */
@@ -133,7 +134,8 @@ export class Payers {
       numbers.set([address.head, address.tail, id.head, id.tail, nameKey, listedAtSeconds], index * fields)
     }
     this.#rows = new Map(rows.map((row) => [addressKey(row.address), row]))
-    this.#ids = new Set(byId.keys())
+    const known = rows.flatMap(({ address, payer }) => [address, payer.id])
+    this.#known = Map.groupBy(known, ({ tail }) => tail)
   }
 }
 
