@@ -72,7 +72,7 @@ test.each([
   await using detector = await start(directory.path, chain)
   await expect.poll(() => detector.status()).toMatchObject({ model: {}, sources: [{ phase: 'done' }, { height: 0 }] })
   await expect.poll(async () => (await detector.get('/health/ready')).status).toBe(status)
-  expect((await detector.status()).problems.join().includes('is a contract')).toBe(status === 503)
+  expect((await detector.status()).problems?.join().includes('is a contract')).toBe(status === 503)
 })
 
 test('the setting needs a key that may announce', () => {

@@ -27,7 +27,7 @@ function problemOf(detector: DetectorDraft, { target }: System): { message: stri
       message: 'needs a Redis, because another replica may read the transaction',
       hint: 'Set `cache` or `redis`.',
     }
-  if (target?.kind === 'kubernetes' && storage === undefined)
+  if (typeof target === 'object' && storage === undefined)
     return { message: 'would lose its announcements at each restart', hint: 'Set `storage`, `cache` or `redis`.' }
   return undefined
 }

@@ -163,14 +163,13 @@ describe('a token without a price', () => {
     [9_000, []],
     [10_000, [{ limit: { amount: 10_000, origin: 'floor' } }]],
   ])('pages from a hundredth of the real balance: %i', async (amount, pages) => {
-    expect(
-      await watch().mine([taken(amount)], { [`${cold} ${link}`]: [1_000_000n, BigInt(1e6 - amount)] }),
-    ).toMatchObject(pages)
+    const sent = { ...taken(amount), from: cold }
+    expect(await watch().mine([sent], { [`${cold} ${link}`]: [1_000_000n, BigInt(1e6 - amount)] })).toMatchObject(pages)
   })
 
-  test('is no payment if its balance has not fallen, or if it only arrived as spam', async () => {
+  test('is no payment if the wallet never used it, whatever its balance does', async () => {
     const { mine } = watch(0)
-    expect(await mine([taken(500)], { [`${cold} ${link}`]: [500n, 500n] })).toEqual([])
+    expect(await mine([taken(500)], { [`${cold} ${link}`]: [1_000n, 500n] })).toEqual([])
     await mine([calling(pool, { from: pool, logs: [transferLog(link, pool, cold, 500)] })], {})
     expect(await mine([taken(500)], { [`${cold} ${link}`]: [500n, 0n] })).toEqual([])
   })
