@@ -5,7 +5,7 @@ import { Exchange, isPage, startSeconds, type Transfer, usdt } from '../../packa
 import { temporaryDirectory } from '../../packages/detect/testing/temporary-directory.ts'
 import { addressFrom, usdc } from '../../packages/detect/testing/wallet-chain.ts'
 
-const firstSeed = Number(process.argv[2] ?? 101)
+const firstSeed = Number(process.argv[2] ?? 1)
 const exchanges = 5
 const monthDays = 30
 const withdrawalsPerDay = 40

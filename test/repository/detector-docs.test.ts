@@ -12,7 +12,8 @@ test('each kind of alert has one row in the runbook of the detector', () => {
   const page = readFileSync(new URL('../../docs/detector/alerts.md', import.meta.url), 'utf8')
   const rows = [...page.matchAll(/^\| `([a-z-]+)` \| [A-Z]/gm)].map(([, kind]) => kind)
   const kinds = [...detectors.map(({ name }) => name), ...forecastSeriesSchema.options]
-  expect(rows.toSorted()).toEqual([...kinds, 'monitor', 'known-attacker', 'similar-attack', 'unusual-outflow'].sort())
+  const ofOwn = ['unusual-outflow', 'large-approval', 'unannounced']
+  expect(rows.toSorted()).toEqual([...kinds, ...ofOwn, 'monitor', 'known-attacker', 'similar-attack'].sort())
   expect(alertKinds.toSorted(), 'receivers can choose each').toEqual([...rows, 'model'].sort())
 })
 

@@ -205,7 +205,7 @@ test.for([
   async ({ row, label, isAnomaly }) => {
     const past = {
       hash: hashFrom('past'),
-      timestamp: monthEndSeconds - 500_001,
+      timestamp: monthEndSeconds - 700_001,
       from: hotWallet,
       to: stranger,
       dollars: 150_000,
