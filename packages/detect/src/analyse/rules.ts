@@ -338,10 +338,10 @@ export class Rules {
     const own = this.#own.involvedNames(finding, event)
     const affected = own.length > 0 ? own : this.#own.monitoredNames(finding)
     const concerned = [...new Set([...affected, ...this.#own.exploitedNames(finding, event)])]
-    for (const name of concerned)
-      facts.push(affected.includes(name) ? `this concerns your ${name}` : `your ${name} was involved`)
     // For strangers, a price matters only where the alert states a value.
     if (prices && (concerned.length > 0 || facts[0]?.includes('dollars'))) facts.push(prices)
+    for (const name of concerned)
+      facts.push(affected.includes(name) ? `this concerns your ${name}` : `your ${name} was involved`)
     const losses = allLossesOf(finding)
     const payments = losses.length > 0 ? losses : this.#paymentsOf(actor, event)
     const isOfMonitor = detector === 'drained-contract' && own.length === 0 && affected.length > 0
