@@ -15,7 +15,12 @@ test.each(['away', 'reading'])('a topic that is %s reports all of its recent pro
     ],
   }
   const sources = [{ kind: 'kafka', name: 'topic', work: 'both', state }]
-  const detector = { announcements: { contracts: new Set() }, model: {}, sources, failureOf: () => undefined } as unknown as Detector
+  const detector = {
+    announcements: { contracts: new Set() },
+    model: {},
+    sources,
+    failureOf: () => undefined,
+  } as unknown as Detector
   expect(readyChecks({ detector, redis: undefined, nowMs })[1]).toMatchObject({
     isDegraded: true,
     reason: expect.stringMatching(/no JSON; the history is lost; Kafka deleted 7 messages$/),
