@@ -50,6 +50,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'state',
     'processes',
     'files',
+    'run-command.ts',
     'supervisor-entry.ts',
   ],
   render: ['render-stack.ts', 'workflow', 'charts', 'kubernetes', 'dashboards', 'processes', 'promql', 'object', '.'],

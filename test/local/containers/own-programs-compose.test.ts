@@ -263,7 +263,7 @@ test('a rare health check is run again after the observation, and a stop during 
     return place.start(['up', '--detach', '--strict', '--observe', String(seconds)])
   }
   expect(await deploy('always', 1).ended).toMatchObject({ exitCode: 0 })
-  const failing = 'not verified: app-0 still counts as ready, but fails its probe: its health check exits with code 1'
+  const failing = 'not verified: app-0 still counts as ready, but fails its probe: its health check exited with code 1'
   expect((await deploy('once', 1).ended).stdout).toContain(failing)
   expect((await place.done(['verify', '--observe', '1'])).stdout).toContain(failing)
   const mended = await deploy('always', 1).ended

@@ -1,4 +1,3 @@
-import { execFile } from 'node:child_process'
 import { copyFileSync, mkdirSync, renameSync } from 'node:fs'
 import { readdir, readlink } from 'node:fs/promises'
 import { join, posix } from 'node:path'
@@ -13,6 +12,7 @@ import { directoryChanges } from '../files/directory-changes.ts'
 import { entriesOf } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
 import { setNameOf } from '../files/home.ts'
+import { runCommand } from '../run-command.ts'
 import { recordBackedUp } from '../state/backup-times.ts'
 import { type DesiredReplica, readDesiredSet } from '../state/desired-set.ts'
 import { endPause } from '../state/pauses.ts'
@@ -226,18 +226,13 @@ function placeCommand({ context, replica }: Work, command: ReplicaCommand): Plac
   return inReplica(context, withSecretVariables(context.home, replica.launch), command)
 }
 
-function runInReplica(work: Work, command: readonly string[], signal: AbortSignal | undefined): Promise<void> {
+async function runInReplica(work: Work, command: readonly string[], signal: AbortSignal | undefined): Promise<void> {
   const { context, replica } = work
-  const placed = placeCommand(work, { command })
-  const [file = '', ...words] = placed.command
-  const options = { env: placed.env, cwd: placed.cwd, timeout: commandMs, signal, maxBuffer: 64 * 2 ** 20 }
-  return new Promise((resolve, reject) => {
-    execFile(file, words, options, (error, _, stderr) => {
-      if (error === null) return resolve()
-      const reason = maskSecrets(context.home, stderr.trim().slice(-500)) || String(error.signal ?? error.code)
-      reject(failed(`\`${command[0]}\` failed in ${replica.name}: ${reason}`, 'Correct `before` or `after`.'))
-    })
-  })
+  const { command: placed, env, cwd } = placeCommand(work, { command })
+  const { state, stderr, ending } = await runCommand(placed, { env, cwd, timeoutMs: commandMs, signal })
+  if (state === 'succeeded') return
+  const reason = (state === 'failed' && maskSecrets(context.home, stderr.trim().slice(-500))) || `it ${ending}`
+  throw failed(`\`${command[0]}\` failed in ${replica.name}: ${reason}`, 'Correct `before` or `after`.')
 }
 
 /** The chain comes from the running node. Its key lies beside its database. */

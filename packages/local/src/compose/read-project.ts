@@ -1,8 +1,8 @@
-import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
 import { readFileIfPresent } from '../files/atomic-file.ts'
 import { entriesOf, fileAt, isDirectory } from '../files/file-facts.ts'
+import { runCommand } from '../run-command.ts'
 
 export interface ProjectChoice {
   /** Compose is called in this directory. Paths are absolute. */
@@ -23,7 +23,6 @@ export interface ReadProject {
 }
 
 const composePrograms = [['docker', 'compose'], ['docker-compose'], ['podman', 'compose']] as const
-const maxOutputBytes = 64 * 2 ** 20
 /**
  * Reading the YAML output of compose is no workaround, because it leaves long hexadecimal strings, such as addresses,
  * unquoted.
@@ -74,17 +73,10 @@ export async function runCompose(
   )
 }
 
-function run(
-  { directory }: ProjectChoice,
-  [file = '', ...words]: readonly string[],
-  { environment, signal }: Surroundings,
-) {
+async function run({ directory }: ProjectChoice, command: readonly string[], { environment, signal }: Surroundings) {
   const cwd = isDirectory(directory) ? directory : undefined
-  return new Promise<{ isDone: boolean; stdout: string; stderr: string }>((resolve, reject) => {
-    execFile(file, words, { cwd, env: environment, signal, maxBuffer: maxOutputBytes }, (error, stdout, stderr) =>
-      signal.aborted ? reject(signal.reason) : resolve({ isDone: error === null, stdout, stderr: stderr.trim() }),
-    )
-  })
+  const { state, stdout, stderr } = await runCommand(command, { cwd, env: environment, signal })
+  return { isDone: state === 'succeeded', stdout, stderr: stderr.trim() }
 }
 
 function optionsOf({ files, envFiles, profiles, project }: ProjectChoice): readonly string[] {

@@ -1,7 +1,7 @@
-import { spawnSync } from 'node:child_process'
 import { appendFileSync, existsSync, mkdirSync, statSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
+import { outputOf, runCommandSync } from '../run-command.ts'
 import { readFileIfPresent } from './atomic-file.ts'
 import { upFrom } from './file-facts.ts'
 import { type Home, ignoreFileOf } from './home.ts'
@@ -57,19 +57,19 @@ function isInCheckout(path: string): boolean {
 /** Makes the checkout ignore the home, and returns whether it does; `undefined` if Git cannot tell. */
 function ensureIgnored(home: Home): boolean | undefined {
   const name = basename(home.root)
-  if (git(home, 'check-ignore', name).status === 0) return true
-  const { status, stdout } = git(home, 'rev-parse', '--git-path', 'info/exclude')
-  if (status !== 0) return undefined
-  const excludeFile = resolve(dirname(home.root), stdout.trim())
+  if (git(home, 'check-ignore', name) !== undefined) return true
+  const excludePath = git(home, 'rev-parse', '--git-path', 'info/exclude')
+  if (excludePath === undefined) return undefined
+  const excludeFile = resolve(dirname(home.root), excludePath)
   if (!readFileIfPresent(excludeFile)?.split('\n').includes(name)) {
     mkdirSync(dirname(excludeFile), { recursive: true })
     appendFileSync(excludeFile, `\n${name}\n`)
   }
-  return git(home, 'check-ignore', name).status === 0
+  return git(home, 'check-ignore', name) !== undefined
 }
 
 /** Runs Git beside the home, without the variables through which a hook points to its own repository. */
-function git({ root }: Home, ...words: readonly string[]): { readonly status: number | null; readonly stdout: string } {
+function git({ root }: Home, ...words: readonly string[]): string | undefined {
   const unset = ['GIT_DIR', 'GIT_WORK_TREE', 'GIT_INDEX_FILE'].flatMap((name) => ['-u', name])
-  return spawnSync('env', [...unset, 'git', ...words], { cwd: dirname(root), encoding: 'utf8', timeout: gitTimeoutMs })
+  return outputOf(runCommandSync(['env', ...unset, 'git', ...words], { cwd: dirname(root), timeoutMs: gitTimeoutMs }))
 }

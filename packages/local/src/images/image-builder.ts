@@ -1,11 +1,11 @@
-import { spawn, spawnSync } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { mkdtemp, readFile, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
-import { systemCode } from '@windlass/errors/describe-error'
 import { LineBuffer } from '@windlass/interfaces/line-buffer'
+import { runCommandSync } from '../run-command.ts'
 import { type BuildContext, copyContext } from './build-context.ts'
 
 type Variables = Readonly<Record<string, string | undefined>>
@@ -25,13 +25,11 @@ export function findBuilder(environment: Variables, { mayRefuse }: { readonly ma
   const chosen = environment['WINDLASS_BUILDER'] || undefined
   const problems: string[] = []
   for (const builder of all.filter((name) => name === (chosen ?? name))) {
-    const options = { encoding: 'utf8', timeout: canaryMs, env: environment } as const
-    const { error, status, stderr } = spawnSync(builder, canaries[builder], options)
-    if (status === 0) return builder
-    const reason = error?.message ?? stderr.trim().split('\n').at(-1)
-    problems.push(
-      systemCode(error) === 'ENOENT' ? `${builder} is not installed` : `${builder} does not work: ${reason}`,
-    )
+    const command = [builder, ...canaries[builder]]
+    const { state, stderr, ending } = runCommandSync(command, { timeoutMs: canaryMs, env: environment })
+    if (state === 'succeeded') return builder
+    const reason = state === 'failed' && stderr.trim().split('\n').at(-1)
+    problems.push(reason ? `${builder} does not work: ${reason}` : `${builder} ${ending}`)
   }
   const reasons = problems.join('; ') || `WINDLASS_BUILDER is \`${chosen}\`, not one of ${all.join(', ')}`
   throw new CodedError('LOCAL_NO_BUILDER', `An image must be built, but this machine cannot: ${reasons}.`, {

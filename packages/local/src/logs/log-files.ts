@@ -1,9 +1,9 @@
-import { spawnSync } from 'node:child_process'
 import { appendFileSync, renameSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
 import { ifPresent, listFiles } from '../files/atomic-file.ts'
 import { type Home, supervisorLogOf } from '../files/home.ts'
+import { runCommandSync } from '../run-command.ts'
 import { readRange, sizeOf } from './file-ranges.ts'
 import { appendMark, marksOfRange, presentMark, timesPathOf, writeMarks } from './log-times.ts'
 
@@ -107,7 +107,7 @@ function moveOutput(live: string, copy: string): number {
   // The blocks that are cut out must not reach the end of the file.
   copyUntil(Math.floor((size - 1) / blksize) * blksize)
   const cut = ['--collapse-range', '--offset', '0', '--length', String(copiedBytes), live]
-  if (copiedBytes > 0 && spawnSync('fallocate', cut, { stdio: 'ignore' }).status === 0) return copiedBytes
+  if (copiedBytes > 0 && runCommandSync(['fallocate', ...cut]).state === 'succeeded') return copiedBytes
   copyUntil(Number.POSITIVE_INFINITY)
   truncateSync(live)
   return copiedBytes

@@ -1,4 +1,3 @@
-import { spawnSync } from 'node:child_process'
 import { existsSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { isAbsolute, join, relative, resolve } from 'node:path'
@@ -8,6 +7,7 @@ import type { ComposeContainer, ImageBuild } from '@windlass/interfaces/containe
 import { digestOf } from '@windlass/target/canonical-json'
 import { readFileIfPresent } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
+import { runCommandSync } from '../run-command.ts'
 import { askRuntime, type ContainerRuntime } from './container-runtime.ts'
 
 interface BuildOptions {
@@ -84,17 +84,15 @@ function runBuild(options: BuildOptions): string {
   const buildKit = Number.parseInt(version ?? '', 10) < 23 ? '1' : undefined
   const scratch = mkdtempSync(join(tmpdir(), 'windlass-build-'))
   const words = ['build', '--quiet', ...fileOptions(options, scratch), ...build.options, build.context]
-  const { status, stdout, stderr } = spawnSync(runtime, words, {
-    encoding: 'utf8',
+  const { state, stdout, stderr } = runCommandSync([runtime, ...words], {
     // Attestations contain the time, so that every build would be a new image.
     env: { DOCKER_BUILDKIT: buildKit, ...environment, BUILDX_NO_DEFAULT_ATTESTATIONS: '1' },
-    maxBuffer: 64 * 2 ** 20,
   })
   deleteOwn(scratch)
-  if (status !== 0)
+  if (state !== 'succeeded')
     throw new CodedError(
       'LOCAL_BUILD_FAILED',
-      `The image of ${directory} cannot be built: ${(stderr ?? '').trim().slice(-2_000)}`,
+      `The image of ${directory} cannot be built: ${stderr.trim().slice(-2_000)}`,
       {
         hint: `Correct the Containerfile or Dockerfile; \`${runtime} build ${directory}\` shows every step.`,
       },
@@ -117,9 +115,7 @@ export function pullImage(
         hint: 'Build or load it first.',
       },
     )
-  // It shows its progress itself, on stderr.
-  const { status } = spawnSync(runtime, ['pull', ...options, image], { stdio: ['ignore', 2, 2] })
-  if (status === 0) return
+  if (runCommandSync([runtime, 'pull', ...options, image], { showsProgress: true }).state === 'succeeded') return
   throw new CodedError('LOCAL_IMAGE_MISSING', `${runtime} cannot download the image ${image}; it says why above.`, {
     hint: 'Correct its name, or log in to its registry.',
   })

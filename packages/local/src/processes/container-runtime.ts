@@ -1,7 +1,6 @@
-import { execFile, spawnSync } from 'node:child_process'
 import { CodedError } from '@windlass/errors/coded-error'
-import { systemCode } from '@windlass/errors/describe-error'
 import { z } from 'zod'
+import { outputOf, runCommand, runCommandSync } from '../run-command.ts'
 
 export const containerRuntimeSchema = z.enum(['docker', 'podman'])
 
@@ -16,19 +15,13 @@ const commandMs = 120_000
 export function findContainerRuntime(purpose: string): ContainerRuntime {
   const problems: string[] = []
   for (const runtime of containerRuntimeSchema.options) {
-    const { error, status, stderr } = spawnSync(runtime, ['ps', '--quiet'], { encoding: 'utf8', timeout: answerMs })
-    if (status === 0) return runtime
-    if (systemCode(error) === 'ENOENT') problems.push(`${runtime} is not installed`)
-    else if (systemCode(error) === 'ETIMEDOUT') problems.push(`\`${runtime} ps\` took more than ${answerMs / 1_000} s`)
+    const { state, stderr, ending } = runCommandSync([runtime, 'ps', '--quiet'], { timeoutMs: answerMs })
+    if (state === 'succeeded') return runtime
+    const reason = stderr.split('\n').find((line) => line !== '' && !line.includes('level=warning'))
+    if (state === 'missing') problems.push(`${runtime} ${ending}`)
     else
       problems.push(
-        `${runtime} does not work: ${
-          stderr
-            ?.trim()
-            .split('\n')
-            .find((line) => !line.includes('level=warning')) ||
-          (error?.message ?? 'no reason given')
-        }`,
+        state === 'failed' && reason ? `${runtime} does not work: ${reason}` : `\`${runtime} ps\` ${ending}`,
       )
   }
   throw new CodedError(
@@ -46,57 +39,45 @@ export function askRuntime(
   words: readonly string[],
   timeoutMs = commandMs,
 ): string | undefined {
-  const { status, stdout } = spawnSync(runtime, [...words], { encoding: 'utf8', timeout: timeoutMs })
-  return status === 0 ? stdout.trim() : undefined
+  return outputOf(runCommandSync([runtime, ...words], { timeoutMs }))
 }
 
 /** Works like {@link askRuntime}, but does not block, because the supervisor must go on meanwhile. */
-export function askRuntimeLater(
+export async function askRuntimeLater(
   runtime: ContainerRuntime,
   words: readonly string[],
   { extraMs = 0, input }: { readonly extraMs?: number; readonly input?: Buffer } = {},
 ): Promise<string | undefined> {
-  return new Promise((resolve) => {
-    const child = execFile(runtime, [...words], { timeout: commandMs + extraMs }, (error, stdout) =>
-      resolve(error ? undefined : stdout.trim()),
-    )
-    child.stdin?.on('error', () => undefined).end(input)
-  })
+  return outputOf(await runCommand([runtime, ...words], { timeoutMs: commandMs + extraMs, input }))
 }
 
 /** Runs a command of the runtime that must succeed, by default in the environment of this process. Rejects with `LOCAL_PROGRAM_FAILED` and its reason. */
-export function commandRuntime(
+export async function commandRuntime(
   runtime: ContainerRuntime,
   words: readonly string[],
   { extraMs = 0, env }: { readonly extraMs?: number; readonly env?: Readonly<Record<string, string>> } = {},
 ): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const options = { timeout: commandMs + extraMs, env }
-    execFile(runtime, [...words], options, (error, _, stderr) => {
-      if (error === null) return resolve()
-      // The message of the error has all arguments, which may be secret.
-      const reason = stderr.trim().split('\n').slice(-3).join(' ') || `it ended with ${error.signal ?? error.code}`
-      const hint = `Correct what ${runtime} reports.`
-      reject(new CodedError('LOCAL_PROGRAM_FAILED', `\`${runtime} ${words[0]}\` failed: ${reason}`, { hint }))
-    })
+  const { state, stderr, ending } = await runCommand([runtime, ...words], { timeoutMs: commandMs + extraMs, env })
+  if (state === 'succeeded') return
+  const reason = (state === 'failed' && stderr.trim().split('\n').slice(-3).join(' ')) || `it ${ending}`
+  throw new CodedError('LOCAL_PROGRAM_FAILED', `\`${runtime} ${words[0]}\` failed: ${reason}`, {
+    hint: `Correct what ${runtime} reports.`,
   })
 }
 
 /** Deletes a volume if it exists. Throws `LOCAL_PROGRAM_FAILED` unless the engine then confirms that it is gone. */
 export function deleteVolume(runtime: ContainerRuntime, name: string, options: readonly string[] = []): void {
-  const { status, stderr, error } = spawnSync(runtime, ['volume', 'rm', ...options, name], {
-    encoding: 'utf8',
-    timeout: commandMs,
+  const { state, stderr, ending } = runCommandSync([runtime, 'volume', 'rm', ...options, name], {
+    timeoutMs: commandMs,
   })
-  if (status === 0) return
+  if (state === 'succeeded') return
   const remaining = askRuntime(runtime, ['volume', 'ls', '--quiet'])?.split('\n')
   if (remaining !== undefined && !remaining.includes(name)) return
   throw new CodedError(
     'LOCAL_PROGRAM_FAILED',
-    `${runtime} did not delete the volume ${name}: ${error?.message ?? stderr.trim()}`,
+    `${runtime} did not delete the volume ${name}: ${stderr.trim() || `it ${ending}`}`,
     {
       hint: 'Its data is still there. Start the engine, or remove the container that uses the volume, and run the command again.',
-      cause: error,
     },
   )
 }

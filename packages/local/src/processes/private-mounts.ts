@@ -1,6 +1,6 @@
-import { execFile } from 'node:child_process'
 import { userInfo } from 'node:os'
 import { fileURLToPath } from 'node:url'
+import { runCommand } from '../run-command.ts'
 
 /** A file that one program sees in the place of another. */
 export interface Mount {
@@ -25,7 +25,6 @@ export function withMounts(mounts: readonly Mount[], command: readonly string[])
 const unshare = '/usr/bin/unshare'
 
 /** Whether this system lets the user mount a file for one program. Containers and some distributions forbid it. */
-export function canMount(file: string): Promise<boolean> {
-  const [program = '', ...words] = withMounts([{ file, over: file }], ['/bin/true'])
-  return new Promise((resolve) => execFile(program, words, (error) => resolve(error === null)))
+export async function canMount(file: string): Promise<boolean> {
+  return (await runCommand(withMounts([{ file, over: file }], ['/bin/true']))).state === 'succeeded'
 }

@@ -1,6 +1,6 @@
-import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import { z } from 'zod'
+import { runCommandSync } from '../run-command.ts'
 
 /** Identifies a process permanently; its PID alone may be reused. */
 export const processIdentitySchema = z.strictObject({
@@ -146,7 +146,7 @@ function statOf(pid: number) {
 function startedByPs(pid: number): string | undefined {
   // A fixed time zone and language, so that the text is the same for every command.
   const env = { PATH: '/usr/bin:/bin', TZ: 'UTC', LC_ALL: 'C' }
-  const { stdout } = spawnSync('ps', ['-o', 'stat=,lstart=', '-p', String(pid)], { encoding: 'utf8', env })
-  const [, state, started] = /^\s*(\S+)\s+(.+?)\s*$/.exec(stdout ?? '') ?? []
+  const { stdout } = runCommandSync(['ps', '-o', 'stat=,lstart=', '-p', String(pid)], { env })
+  const [, state, started] = /^\s*(\S+)\s+(.+?)\s*$/.exec(stdout) ?? []
   return state === undefined || state.startsWith('Z') ? undefined : started
 }

@@ -1,10 +1,10 @@
-import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, renameSync, statSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { basename, dirname, isAbsolute, join } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
 import { ifReadable, isSameDirectory, realDirectory } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
+import { runCommandSync } from '../run-command.ts'
 import {
   type BuildLocation,
   listReleasePaths,
@@ -56,6 +56,7 @@ function claimBuild(release: string): void {
 /** Unlike Node.js, `cp` keeps the exact times of files, by which the inventory recognises them. */
 function copyApp(from: string, to: string): void {
   const partial = join(to, 'partial')
-  if (spawnSync('cp', ['-a', join(from, 'app'), partial]).status === 0) renameSync(partial, join(to, 'app'))
+  if (runCommandSync(['cp', '-a', join(from, 'app'), partial]).state === 'succeeded')
+    renameSync(partial, join(to, 'app'))
   else deleteOwn(partial)
 }

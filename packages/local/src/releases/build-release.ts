@@ -1,4 +1,4 @@
-import { execFile, spawn } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import {
   appendFileSync,
@@ -13,11 +13,10 @@ import {
 import { basename, dirname, join } from 'node:path'
 import type { Readable } from 'node:stream'
 import { setImmediate as yieldToTimers } from 'node:timers/promises'
-import { promisify, stripVTControlCharacters } from 'node:util'
+import { stripVTControlCharacters } from 'node:util'
 import { deleteOwnEntry } from '@windlass/data/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
 import { systemCode } from '@windlass/errors/describe-error'
-import { mayFail } from '@windlass/errors/may-fail'
 import { configFileVariable } from '@windlass/interfaces/process-environment'
 import { looksSecret, maskValues } from '@windlass/interfaces/secret-names'
 import { runOnKill } from '../backups/run-on-kill.ts'
@@ -27,6 +26,7 @@ import { stampOf } from '../code/read-code.ts'
 import { fileAt, hashSource, ifReadable } from '../files/file-facts.ts'
 import { dataDirectoryVariable, type Home } from '../files/home.ts'
 import { signalGroup } from '../processes/process-identity.ts'
+import { runCommand } from '../run-command.ts'
 import {
   appOf,
   externalDirectoryOf,
@@ -196,7 +196,7 @@ async function runCommands(
 /** Writes the build to disk, so that a power loss cannot leave a complete record beside empty files. */
 async function flushFileSystem(path: string, signal: AbortSignal): Promise<void> {
   // Without `sync`, the kernel writes the files within a minute.
-  await promisify(execFile)('sync', ['-f', path], { signal }).catch(mayFail({ signal }))
+  await runCommand(['sync', '-f', path], { signal })
 }
 
 const registryFiles = ['.npmrc', '.yarnrc', '.yarnrc.yml']

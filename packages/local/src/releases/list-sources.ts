@@ -1,4 +1,3 @@
-import { spawnSync } from 'node:child_process'
 import { lstatSync } from 'node:fs'
 import { join, matchesGlob, relative, resolve } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
@@ -8,6 +7,7 @@ import { packageIn } from '../code/named-files.ts'
 import { walkDirectory } from '../code/walk-directory.ts'
 import { fileAt, ifReadable, inRealDirectory, isInside, realDirectory, upFrom } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
+import { runCommandSync } from '../run-command.ts'
 import type { SourceRule } from '../state/release-directories.ts'
 
 const maxSourceFiles = 100_000
@@ -102,11 +102,7 @@ export function* unignoredFiles(root: string): Generator<string> {
 /** Runs `git ls-files`, without the variables through which a hook points to its own repository. */
 function gitFiles(directory: string, options: readonly string[]): readonly string[] {
   const unset = ['GIT_DIR', 'GIT_WORK_TREE', 'GIT_INDEX_FILE'].flatMap((name) => ['-u', name])
-  const { status, stdout } = spawnSync('env', [...unset, 'git', 'ls-files', '-z', ...options], {
-    cwd: directory,
-    encoding: 'utf8',
-    maxBuffer: 2 ** 28,
-  })
-  const names = status === 0 ? stdout.split('\0').filter(Boolean) : []
+  const { state, stdout } = runCommandSync(['env', ...unset, 'git', 'ls-files', '-z', ...options], { cwd: directory })
+  const names = state === 'succeeded' ? stdout.split('\0').filter(Boolean) : []
   return names.map((name) => resolve(directory, name))
 }

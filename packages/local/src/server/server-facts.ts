@@ -1,9 +1,9 @@
-import { spawnSync } from 'node:child_process'
 import { existsSync, statfsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { mountedAnonymous, readVolumeRecord } from '../compose/compose-volumes.ts'
 import { upFrom } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
+import { runCommandSync } from '../run-command.ts'
 import { hasSystemd, startsAtBoot } from './systemd-unit.ts'
 
 /** The checks of a server read these facts, and change nothing. */
@@ -38,8 +38,8 @@ export function serverFacts(home: Home, inherited: Readonly<Record<string, strin
     startsAtBoot: startsAtBoot(home),
     freeBytes: bavail * bsize,
     versionOf(program) {
-      const { status, stdout } = spawnSync(program, ['version'], { env: inherited, encoding: 'utf8' })
-      return status === 0 ? (/(\d+)\.(\d+)/.exec(stdout)?.slice(1).map(Number) ?? []) : undefined
+      const { state, stdout } = runCommandSync([program, 'version'], { env: inherited })
+      return state === 'succeeded' ? (/(\d+)\.(\d+)/.exec(stdout)?.slice(1).map(Number) ?? []) : undefined
     },
     anonymousMounts(replica) {
       const directory = join(home.data, replica)

@@ -1,4 +1,3 @@
-import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { homedir, userInfo } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -8,6 +7,7 @@ import { digestOf } from '@windlass/target/canonical-json'
 import { readFileIfPresent } from '../files/atomic-file.ts'
 import { directoryChanges } from '../files/directory-changes.ts'
 import { ensureHome, type Home } from '../files/home.ts'
+import { runCommandSync } from '../run-command.ts'
 import { supervisorEntry } from '../supervisor-entry.ts'
 import { runningService, updateServiceRecord } from './service-record.ts'
 import { isLingering } from './user-manager.ts'
@@ -56,10 +56,10 @@ WantedBy=${isRoot() ? 'multi-user.target' : 'default.target'}
 }
 
 function control(program: string, words: readonly string[]): string | undefined {
-  const { status, stderr, error } = spawnSync(program, [...words], { encoding: 'utf8' })
-  return status === 0
+  const { state, stderr, ending } = runCommandSync([program, ...words])
+  return state === 'succeeded'
     ? undefined
-    : `\`${program} ${words.join(' ')}\` failed: ${stderr?.trim() || error?.message || status}`
+    : `\`${program} ${words.join(' ')}\` failed: ${stderr.trim() || `it ${ending}`}`
 }
 
 const systemctl = (...words: readonly string[]) => control('systemctl', [...(isRoot() ? [] : ['--user']), ...words])

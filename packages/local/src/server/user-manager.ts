@@ -1,13 +1,13 @@
-import { spawnSync } from 'node:child_process'
 import { userInfo } from 'node:os'
 import type { Home } from '../files/home.ts'
+import { runCommandSync } from '../run-command.ts'
 import { readDesiredSets } from '../state/desired-set.ts'
 import { runningService } from './service-record.ts'
 
 /* Without root, the unit of a release runs under the systemd manager of its user, `user@UID.service`. */
 
 function property(program: string, words: readonly string[], name: string): string {
-  return spawnSync(program, [...words, `--property=${name}`, '--value'], { encoding: 'utf8' }).stdout?.trim() ?? ''
+  return runCommandSync([program, ...words, `--property=${name}`, '--value']).stdout.trim()
 }
 
 /** Without polkit, a user may not enable lingering, even if it is on already. */

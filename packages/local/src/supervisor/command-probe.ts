@@ -1,7 +1,7 @@
-import { execFile } from 'node:child_process'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { CommandProbe } from '@windlass/interfaces/container-settings'
 import type { Container } from '../processes/containers.ts'
+import { runCommand } from '../run-command.ts'
 import { failedCheckDetail } from '../state/set-status.ts'
 import type { HealthFinding } from './watch-health.ts'
 
@@ -34,7 +34,6 @@ export async function watchCommand(options: CommandWatch): Promise<never> {
   let failures = 0
   for (;;) {
     const detail = await commandFailure(options)
-    signal.throwIfAborted()
     failures = detail === undefined ? 0 : failures + 1
     hasPassed ||= detail === undefined
     const isLate = failures >= retries && Date.now() > unhealthyAtMs
@@ -47,21 +46,14 @@ export async function watchCommand(options: CommandWatch): Promise<never> {
 }
 
 /** Runs the health check of a container once, and returns why it has failed. */
-export function commandFailure(check: Omit<CommandWatch, 'onFinding'>): Promise<string | undefined> {
+export async function commandFailure(check: Omit<CommandWatch, 'onFinding'>): Promise<string | undefined> {
   const { container, probe, reveal, mask, signal } = check
-  const words = ['exec', container.name, ...probe.command.map(reveal)]
-  return new Promise((resolve) => {
-    execFile(
-      container.runtime,
-      words,
-      { timeout: Math.ceil(probe.timeoutMs) + engineMs, signal },
-      (error, stdout, stderr) => {
-        if (error === null) return resolve(undefined)
-        if (error.killed) return resolve(`its health check takes more than ${probe.timeoutMs} ms`)
-        if (/no such container/i.test(stderr)) return resolve('its container has not started yet')
-        const output = mask(`${stdout}\n${stderr}`).trim().split('\n').at(-1)?.slice(0, 200)
-        resolve(`its health check exits with code ${error.code}${output ? `: ${output}` : ''}`)
-      },
-    )
-  })
+  const command = [container.runtime, 'exec', container.name, ...probe.command.map(reveal)]
+  const timeoutMs = Math.ceil(probe.timeoutMs) + engineMs
+  const { state, stdout, stderr, ending } = await runCommand(command, { timeoutMs, signal })
+  if (state === 'succeeded') return undefined
+  if (state === 'timed-out') return `its health check takes more than ${probe.timeoutMs} ms`
+  if (/no such container/i.test(stderr)) return 'its container has not started yet'
+  const output = mask(`${stdout}\n${stderr}`).trim().split('\n').at(-1)?.slice(0, 200)
+  return `its health check ${ending}${output ? `: ${output}` : ''}`
 }

@@ -1,8 +1,7 @@
-import { execFile, spawn } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { constants } from 'node:os'
 import { CodedError } from '@windlass/errors/coded-error'
-
-const maxOutputBytes = 64 * 2 ** 20
+import { runCommand } from '../run-command.ts'
 
 /**
  * Runs a program of this host to its end and returns its output.
@@ -10,7 +9,7 @@ const maxOutputBytes = 64 * 2 ** 20
  * Throws `LOCAL_PROGRAM_MISSING` if there is no such program, and `LOCAL_PROGRAM_FAILED`, with the end of its error
  * output, if it fails.
  */
-export function runProgram(options: {
+export async function runProgram(options: {
   readonly program: string
   readonly args: readonly string[]
   /** The error message names this purpose: `render the chart`. */
@@ -22,15 +21,12 @@ export function runProgram(options: {
   readonly signal: AbortSignal
 }): Promise<string> {
   const { program, args, purpose, input, env, signal } = options
-  return new Promise((resolve, reject) => {
-    const child = execFile(program, [...args], { env, signal, maxBuffer: maxOutputBytes }, (error, stdout, stderr) => {
-      if (error === null) resolve(stdout)
-      else if (signal.aborted) reject(signal.reason)
-      else if (error.code === 'ENOENT') reject(missing(program, error))
-      else reject(failed(`\`${program}\` cannot ${purpose}`, stderr.trim(), error))
-    })
-    // If a program ends without reading its input, only its exit code counts.
-    child.stdin?.on('error', () => undefined).end(input)
+  const { state, stdout, stderr, ending } = await runCommand([program, ...args], { env, input, signal })
+  if (state === 'succeeded') return stdout
+  if (state === 'missing') throw missing(program)
+  const reason = stderr.trim().slice(-2_000) || `it ${ending}.`
+  throw new CodedError('LOCAL_PROGRAM_FAILED', `\`${program}\` cannot ${purpose}: ${reason}`, {
+    hint: 'Correct the reported problem, then run the command again.',
   })
 }
 
@@ -54,18 +50,10 @@ export function terminalOptions(): readonly string[] {
   return [process.stdin.isTTY && process.stdout.isTTY ? '-it' : '-i']
 }
 
-function missing(program: string, cause: Error): CodedError {
+function missing(program: string, cause?: Error): CodedError {
   const hint = `Install \`${program}\`, or add its directory to PATH.`
   return new CodedError('LOCAL_PROGRAM_MISSING', `The program \`${program}\` is not installed on this machine.`, {
     hint,
     cause,
   })
-}
-
-function failed(what: string, stderr: string, cause: Error): CodedError {
-  const hint = 'Correct the reported problem, then run the command again.'
-  // The message of the cause repeats the error output.
-  return stderr === ''
-    ? new CodedError('LOCAL_PROGRAM_FAILED', `${what}.`, { hint, cause })
-    : new CodedError('LOCAL_PROGRAM_FAILED', `${what}: ${stderr.slice(-2_000)}`, { hint })
 }

@@ -1,4 +1,3 @@
-import { spawnSync } from 'node:child_process'
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ComposeContainer, Mount } from '@windlass/interfaces/container-settings'
@@ -11,6 +10,7 @@ import { composeSpec, prepareEngine } from '../../launch/compose-command.ts'
 import { componentSpec } from '../../launch/container-command.ts'
 import { type ContainerSpec, type ContainerStart, createContainer } from '../../launch/launcher.ts'
 import { askRuntime, type ContainerRuntime, commandRuntime } from '../../processes/container-runtime.ts'
+import { runCommandSync } from '../../run-command.ts'
 import { volumeOf } from '../../state/container-records.ts'
 import type { Care, Launch } from '../../state/desired-set.ts'
 import { isNodeProgram } from '../../state/render-desired.ts'
@@ -180,7 +180,7 @@ async function joinContainer(start: BackupContext & ContainerStart, signal: Abor
   const following = { command: [runtime, 'logs', '--follow', name], env: inherited, cwd: home.root }
   await agent.ask({ kind: 'start', ...following }).catch((error: unknown) => {
     if (readPid() !== '0') throw error
-    const { stdout, stderr } = spawnSync(runtime, ['logs', '--tail=5', name], { encoding: 'utf8' })
+    const { stdout, stderr } = runCommandSync([runtime, 'logs', '--tail=5', name])
     throw endedWith(start, `${stdout}${stderr}`)
   })
   return {

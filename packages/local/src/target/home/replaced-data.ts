@@ -1,10 +1,10 @@
-import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
 import { dataMountsOf } from '../../backups/compose-mounts.ts'
 import { presentPlaceOf } from '../../backups/data-place.ts'
 import { ifReadable } from '../../files/file-facts.ts'
 import { type Home, homeAt } from '../../files/home.ts'
+import { runCommandSync } from '../../run-command.ts'
 import { type DesiredReplica, readDesiredSets } from '../../state/desired-set.ts'
 import { claimedVolumes } from '../../state/volumes.ts'
 
@@ -41,6 +41,6 @@ function pathsOf(home: Home, { name, launch }: DesiredReplica, suffixes: readonl
 }
 
 function sizeOf(paths: readonly string[]): number | undefined {
-  const { status, stdout } = spawnSync('du', ['-skc', ...paths], { encoding: 'utf8', timeout: measureMs })
-  return status === 0 ? Number.parseInt(stdout.trim().split('\n').at(-1) ?? '', 10) * 1_024 : undefined
+  const { state, stdout } = runCommandSync(['du', '-skc', ...paths], { timeoutMs: measureMs })
+  return state === 'succeeded' ? Number.parseInt(stdout.trim().split('\n').at(-1) ?? '', 10) * 1_024 : undefined
 }
