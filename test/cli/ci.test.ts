@@ -68,7 +68,13 @@ test('the scripts of a workflow deploy, verify and roll back, with the exit code
   runner.program('sleep', '')
   const run = (job: string, step: string, env: Readonly<Record<string, string>> = {}) => {
     const stack = { STACK_FILE: 'stack.yaml', ENVIRONMENT: 'local', WINDLASS_OBSERVE_SECONDS: '1' }
-    const { exitCode, outputs, stderr, stdout: said } = runner.run({ job, step, env: { ...stack, ...env } })
+    const noAnswers = { CONFIRM: 'false', KEEP_OUTPUTS: 'false' }
+    const {
+      exitCode,
+      outputs,
+      stderr,
+      stdout: said,
+    } = runner.run({ job, step, env: { ...stack, ...noAnswers, ...env } })
     return { exitCode, outputs, said: said + stderr }
   }
   const record = () => expect(run('deploy', 'Record the running release')).toMatchObject({ exitCode: 0 })

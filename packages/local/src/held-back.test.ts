@@ -45,7 +45,7 @@ test('a restarted replica that was held back from a new revision is up to date w
   expect((await target.observe({ signal })).resources).toMatchObject([{ replicas: [{ digest: resource.digest }] }])
 })
 
-test('vanished data blocks a boot, a deploy warns, and a lost vote blocks that too', async () => {
+test('vanished data blocks a boot and is reported to a plan, and a lost vote blocks a deploy too', async () => {
   await using place = await makeLocalPlace()
   const { suite, target, home } = place
   const resource = await fixtureResource({ component: 'node', set: { lastVote: 'vote.json' } })
@@ -61,7 +61,9 @@ test('vanished data blocks a boot, a deploy warns, and a lost vote blocks that t
   expect(await heldBack('has vanished')).toMatchObject({ lostData: [data] })
   expect(existsSync(data)).toBe(false)
   mkdirSync(data)
-  expect((await target.observe({ wanted: [resource], signal })).advice).toEqual([expect.stringContaining(data)])
+  expect((await target.observe({ wanted: [resource], signal })).vanishedData).toEqual([
+    { replica: 'node-0', places: [data] },
+  ])
   await suite.apply(resource)
   await heldBack('is missing or unreadable')
   vote(2)

@@ -46,6 +46,9 @@ function withoutRenames({ formerName: _, ...component }: Component, stack: Stack
   return 'talksTo' in needing ? { ...needing, talksTo: originals(needing.talksTo) } : needing
 }
 
+/** Stored digests leave these values out, although they are no longer the defaults. */
+const defaultsInDigests = { retries: 3 }
+
 /**
  * Changes with the program and settings of a component, not with its replicas, autoscaling, resources, storage or backup.
  * Defaults are left out: with a field that a later version of Windlass adds, every job would run again.
@@ -67,6 +70,6 @@ function programDigest(component: Component): string {
     testPod: _testPod,
     isDeadlineSet: _isDeadlineSet,
     ...program
-  } = withoutDefaults(component, defaultsOf(component.kind))
+  } = withoutDefaults(component, { ...defaultsOf(component.kind), ...defaultsInDigests })
   return digestOf(program).slice(0, 12)
 }

@@ -31,6 +31,7 @@ export const neutralGroups = {
   programs: { missingPrograms: () => [], damagedCode: async () => [], differOnlyInPrograms: () => false },
   jobRuns: {
     rerunCauses: async () => undefined,
+    isCompletedVersion: async () => false,
     restoreOutputs: () => undefined,
     lostSetups: async () => [],
     repeatedSetups: () => [],

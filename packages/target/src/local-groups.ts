@@ -41,6 +41,8 @@ export interface JobRuns {
    * Returns `undefined` if the job has not completed.
    */
   rerunCauses(id: string, versions: JobVersions): Promise<RerunCauses | undefined>
+  /** Whether a job has completed, and the desired version differs from that one only in its retries or the values of its secrets. */
+  isCompletedVersion(id: string, versions: JobVersions): Promise<boolean>
   /** Makes the values of a release the outputs of a job again, and keeps a copy of those that it has written since. */
   restoreOutputs(resource: string, values: Readonly<Record<string, string>>): void
   /** Finds the completed jobs that need one of these resources, if that has lost its data on all replicas since. */

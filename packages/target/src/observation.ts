@@ -29,6 +29,8 @@ export interface Observation {
   readonly roomForUpdates?: number | undefined
   /** The files of a program that applying its resource would change, by the id of that resource. */
   readonly fileChanges?: Readonly<Record<string, readonly FileChange[]>> | undefined
+  /** The replicas of the requested resources that have lost their data, also since `down`, with the paths or volumes that held it. */
+  readonly vanishedData?: readonly { readonly replica: string; readonly places: readonly string[] }[] | undefined
   /** Warnings for a plan with the requested resources that only the target can give. */
   readonly advice?: readonly string[] | undefined
 }

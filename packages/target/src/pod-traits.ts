@@ -3,7 +3,19 @@ import { objectBody, type Probe } from './resource-body.ts'
 
 /** Whether the pods of a workload take variables or files from the resource `id`, a ConfigMap or Secret, or from these `keys` of it. */
 export function readsSettings({ body }: Resource, id: string, keys?: readonly string[]): boolean {
-  return referencesTo(body, id)
+  return refersTo(body, id, keys)
+}
+
+/** Like {@link readsSettings}, but only for variables and mounts with a `subPath`, which Kubernetes never updates in a running pod. */
+export function readsSettingsOnlyAtStart({ body }: Resource, id: string, keys?: readonly string[]): boolean {
+  const { containers = [], volumes } = objectBody(body).spec?.template?.spec ?? {}
+  const fixedMounts = containers.flatMap(({ volumeMounts }) => volumeMounts ?? []).filter(({ subPath }) => subPath)
+  const fixedVolumes = volumes?.filter(({ name }) => fixedMounts.some((mount) => mount.name === name))
+  return refersTo([containers, fixedVolumes], id, keys)
+}
+
+function refersTo(part: unknown, id: string, keys: readonly string[] | undefined): boolean {
+  return referencesTo(part, id)
     .map(namedKeys)
     .some((read) => keys === undefined || read.length === 0 || read.some((key) => keys.includes(key)))
 }

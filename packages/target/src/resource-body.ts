@@ -21,6 +21,7 @@ interface Container {
   readonly command?: readonly string[]
   readonly args?: readonly string[]
   readonly ports?: readonly { readonly name?: string; readonly containerPort: number; readonly hostPort?: number }[]
+  readonly volumeMounts?: readonly { readonly name: string; readonly subPath?: string }[]
   readonly readinessProbe?: object
   readonly startupProbe?: Probe
   readonly livenessProbe?: Probe
@@ -40,7 +41,7 @@ interface PodTemplate {
   readonly spec?: {
     readonly containers?: readonly Container[]
     readonly initContainers?: readonly Container[]
-    readonly volumes?: readonly object[]
+    readonly volumes?: readonly { readonly name: string }[]
     readonly hostNetwork?: boolean
   }
 }

@@ -112,6 +112,8 @@ export interface Target extends Caller {
     readonly runsAgain?: boolean | undefined
     /** Whether the last run of a job counts for this revision too, as long as the data that it has set up exists. */
     readonly keepsOutputs?: boolean | undefined
+    /** Whether replicas with backups may start without the data that they have lost. */
+    readonly acceptsNewData?: boolean | undefined
     /** These replicas do not exist yet, and are created as stopped. A cluster can do that only for all replicas of a workload. */
     readonly stopped?: readonly KeptStop[] | undefined
     readonly signal: AbortSignal
@@ -153,6 +155,8 @@ export interface Target extends Caller {
     readonly isHalted?: boolean | undefined
     /** Whether its controller decides when the successor starts, which may be after this has returned. */
     readonly keepsStrategy?: boolean | undefined
+    /** Whether it may start without the data that it has lost, although it has backups. */
+    readonly acceptsNewData?: boolean | undefined
     readonly migration?: MigrationJob | undefined
     readonly signal: AbortSignal
   }): Promise<void>

@@ -108,7 +108,7 @@ test('a moved project runs no job again and can be rolled back, and outputs that
   place.write('job.cjs', `${drawing} // changed`)
   const warning = 'contracts runs again, which replaces its outputs: address.'
   expect((await place.done(['plan'])).stdout).toContain(warning)
-  expect((await place.done(['deploy'])).stderr).toContain(warning)
+  expect((await place.done(['deploy', '--yes'])).stderr).toContain(warning)
   const kept = readdirSync(join(place.home, 'data/contracts-0')).filter((name) => name.includes('replaced'))
   expect(kept.map((name) => place.read(`home/data/contracts-0/${name}`))).toEqual([written])
 })

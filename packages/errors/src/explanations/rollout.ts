@@ -19,8 +19,8 @@ export const rolloutErrors = {
     'Nothing was changed. Roll back to another release, or check out the commit of that one and deploy it.',
   ],
   ROLLOUT_DATA_MISSING: [
-    'A replica with `backup` has lost its data directory or volume, and would not start.',
-    '[Restore it](operate/restore.md), or create the place that the message names to start it empty.',
+    'A component would [start without the data that it had](reference/data.md#a-component-keeps-its-data).',
+    'Bring the data back as the hint says, or pass `--accept-new-data`.',
   ],
   ROLLOUT_FAILOVER_SIGNS: [
     'The stack may sign, and the [failover](operate/fail-over.md) cannot see a cluster stop, or would start a signer',

@@ -153,6 +153,8 @@ export interface Unverified {
   readonly failure?:
     | { readonly release: number; readonly usual: { readonly requests: number; readonly failed: number } }
     | undefined
+  /** Whether this is harm that the change itself has caused, which fails it. */
+  readonly isHarm?: boolean | undefined
   /** The pods that have `unread-settings`. */
   readonly pods?: readonly string[] | undefined
 }

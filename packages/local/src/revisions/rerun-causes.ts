@@ -20,6 +20,7 @@ import { withTexts } from '../state/moves.ts'
 import { appOf, readBuildRecord, releasePath } from '../state/release-directories.ts'
 import { processSetOf } from '../state/render-desired.ts'
 import type { PreparedRelease } from './prepared-release.ts'
+import { digestOfSettings } from './revision.ts'
 import { declaredVariables } from './secret-variables.ts'
 
 /* Every change gives a job a new revision and a new build. Only some run a job with outputs again, because that replaces its contract. */
@@ -55,16 +56,36 @@ export async function findRerunCauses(
   const settings = changedSettings(compared, after, movedPorts(versions))
   const listed = context.prepared.codeOptions.rerunOn?.[desired.component]
   if (before.content === after.content || listed?.length === 0) return { files: [], settings }
-  const comparison = await (after.prepare ? compareSources(context, previous) : compareCode(context, previous, desired))
+  const comparison = await compareFiles(context, previous, desired)
   if (comparison === undefined) return { files: [], settings: settings.length > 0 ? settings : ['its files'] }
   const { directory, deployed, edited, hasOtherPackages } = comparison
-  const secrets = declaredVariables([...versions.previous, ...versions.desired])
   const files = deployed
     .filter(({ path, to }) => edited.some((edit) => edit.path === path && edit.to === to))
     .map(({ path }) => path)
     .filter((name) => listed === undefined || isListed(name, listed, directory))
-    .filter((name) => !isDotenv(name) || changedKeys(name, comparison).some((key) => !secrets.includes(key)))
+    .filter((name) => !changesOnlySecrets(name, comparison, versions))
   return { files, settings: hasOtherPackages && !listed ? [...settings, 'its installed packages'] : settings }
+}
+
+/** Whether a job has completed, and has changed since only in its retries or the values of its secrets, also where a `.env` among its files has them. */
+export async function isCompletedVersion(context: Context, id: string, versions: JobVersions): Promise<boolean> {
+  const [previous, desired] = [versions.previous, versions.desired].map((all) => all.find((one) => one.id === id))
+  if (!previous || !desired || previous.digest === desired.digest) return false
+  if (!hasCompletedRun(context.home, `${setNameOf(id)}-0`)) return false
+  if (digestOfSettings(previous) !== digestOfSettings(desired)) return false
+  if (processSetOf(previous).content === processSetOf(desired).content) return true
+  const comparison = await compareFiles(context, previous, desired)
+  if (comparison === undefined || comparison.hasOtherPackages || comparison.deployed.length === 0) return false
+  return comparison.deployed.every(({ path }) => changesOnlySecrets(path, comparison, versions))
+}
+
+function changesOnlySecrets(name: string, comparison: Comparison, { previous, desired }: JobVersions): boolean {
+  const secrets = declaredVariables([...previous, ...desired])
+  return isDotenv(name) && changedKeys(name, comparison).every((key) => secrets.includes(key))
+}
+
+function compareFiles(context: Context, previous: Resource, desired: Resource): Promise<Comparison | undefined> {
+  return processSetOf(desired).prepare ? compareSources(context, previous) : compareCode(context, previous, desired)
 }
 
 async function compareSources({ home, prepared }: Context, previous: Resource): Promise<Comparison | undefined> {

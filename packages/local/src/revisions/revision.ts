@@ -282,6 +282,14 @@ export function differOnlyInPrograms(one: Resource, other: Resource): boolean {
   return one.digest !== other.digest && digestWithoutClients(one) === digestWithoutClients(other)
 }
 
+/** Digests the revision of a resource without its files, its retries and the values of its secrets. */
+export function digestOfSettings(resource: Resource): string {
+  const { content: _, restart: __, ...set } = processSetOf(resource)
+  const secrets = set.secrets.map(partOf)
+  const parts = Object.entries(partsIn(set.environment)).filter(([name]) => !secrets.includes(name))
+  return digestOf({ ...set, environment: { ...set.environment, [revisionVariable]: parts } })
+}
+
 /** Warns if a resource of the history has values of secrets, or installed clients, that were replaced since. */
 export function returningValueWarnings(resource: Resource, context: RevisionContext): readonly string[] {
   const running = readDesiredSet(context.home, resource.id)

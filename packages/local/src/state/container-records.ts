@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
+import { deleteOwn } from '@windlass/data/own-files'
 import { jsonIn } from '@windlass/interfaces/json-text'
 import { z } from 'zod'
 import { listFiles, readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
@@ -103,6 +104,10 @@ const madeRecord = 'volume-made'
 export function recordVolumeMade(directory: string): void {
   const volume = volumeOf(directory)
   if (volume && !madeVolumeOf(directory)) writeFileAtomic(join(directory, madeRecord), volume.name, { durable: true })
+}
+
+export function forgetVolumeMade(directory: string): void {
+  deleteOwn(join(directory, madeRecord))
 }
 
 /** The volume of a directory, if it has ever existed. */

@@ -31,7 +31,7 @@ import {
   recordApplied,
   storeRelease,
 } from '../revisions/prepared-release.ts'
-import { findRerunCauses } from '../revisions/rerun-causes.ts'
+import { findRerunCauses, isCompletedVersion } from '../revisions/rerun-causes.ts'
 import { differOnlyInPrograms, withRunningValues } from '../revisions/revision.ts'
 import {
   findSecretVariable,
@@ -51,6 +51,7 @@ import { overrideCompletion } from '../state/finished-jobs.ts'
 import { HiddenValues } from '../state/hidden-values.ts'
 import { readOutputs, restoreOutputs } from '../state/job-outputs.ts'
 import { forgetLostSetups } from '../state/lost-setups.ts'
+import { allowEmptyStart } from '../state/missing-data.ts'
 import { processSetOf } from '../state/render-desired.ts'
 import { RevisionRecord } from '../state/revision-record.ts'
 import type { SetStatus } from '../state/set-status.ts'
@@ -72,7 +73,13 @@ import { CpuMeter, surveyHome } from './home/survey-home.ts'
 import { inspectData } from './inspect-data.ts'
 import { createLeaseLock } from './lease-lock.ts'
 import type { LocalOperations } from './local-operations.ts'
-import { acceptLossesOfApplied, findLostSetups, findRepeatedSetups, lostDataWarnings } from './lost-data.ts'
+import {
+  acceptLossesOfApplied,
+  findLostSetups,
+  findRepeatedSetups,
+  findVanishedData,
+  voteWarnings,
+} from './lost-data.ts'
 import { runNodeTask } from './node-task.ts'
 import { forgottenProcessNotes, notesOf } from './notes.ts'
 import { observeHome, watchHome } from './observe.ts'
@@ -163,10 +170,11 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
   }
 
   const replace = async (
-    { id, ordinal, signal }: Parameters<Target['replaceReplica']>[0],
+    { id, ordinal, acceptsNewData, signal }: Parameters<Target['replaceReplica']>[0],
     how: { restart: boolean },
   ) => {
     await takeOver(signal)
+    if (acceptsNewData) await allowEmptyStart(home, id)
     await wantTakeover(home, id, prepared?.projects.takeover)
     await supervision.until(id, await replaceReplica(home, { id, ordinal }, how), orClosed(signal))
   }
@@ -199,6 +207,8 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
     },
     jobRuns: {
       rerunCauses: async (id, versions) => prepared && findRerunCauses({ home, prepared }, id, versions),
+      isCompletedVersion: async (id, versions) =>
+        prepared !== undefined && isCompletedVersion({ home, prepared }, id, versions),
       restoreOutputs: (id, outputs) => restoreOutputs(home, id, outputs, (text) => values.reveal(text)),
       lostSetups: (resources) => findLostSetups(home, resources),
       repeatedSetups: () => findRepeatedSetups(home),
@@ -209,8 +219,8 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
       const observation = { ...(await observeHome(home, signal)), original: originalOf(home) }
       if (compare !== 'all' || wanted.length === 0) return observation
       const { fileChanges, advice: ofCode = [] } = await adviceOn(revisionContext, wanted, prepared)
-      const advice = [...(await lostDataWarnings(home, wanted)), ...ofCode]
-      return { ...observation, fileChanges, advice }
+      const advice = [...voteWarnings(home, wanted), ...ofCode]
+      return { ...observation, fileChanges, advice, vanishedData: await findVanishedData(home, wanted) }
     },
 
     async applied({ signal }) {
@@ -305,6 +315,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
       const { applied, secrets } = replicasToApply({ ...revisionContext, ...launch, probing, maxLogBytes })
       for (const replica of applied) overrideCompletion(home, replica, { resource, ...completion })
       await acceptLossesOfApplied(home, id, applied)
+      if (completion.acceptsNewData) await allowEmptyStart(home, id)
       await wantProject(home, resource, applied, prepared?.projects.takeover)
       const change = { home, resource, set, secrets, applied, replicas, stopped, inherited: variables }
       await reloadIngress(change, orClosed(signal))

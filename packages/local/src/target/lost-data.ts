@@ -3,6 +3,7 @@ import { join, resolve } from 'node:path'
 import type { Mount } from '@windlass/interfaces/container-settings'
 import { jsonIn } from '@windlass/interfaces/json-text'
 import { variableOfKey } from '@windlass/interfaces/process-environment'
+import type { Observation } from '@windlass/target/observation'
 import type { LostSetup, RepeatedSetup } from '@windlass/target/release-queries'
 import type { Resource } from '@windlass/target/resource'
 import type { Home } from '../files/home.ts'
@@ -26,19 +27,20 @@ import {
 import { unguardedVoteWarnings } from '../supervisor/guards/last-votes.ts'
 import { type DataOwner, findTotalLoss, lostPlacesOf, recordTotalLoss } from '../supervisor/guards/total-loss.ts'
 
-/** Warnings for a plan about the replicas whose data has vanished, also since `down`. */
-export async function lostDataWarnings(home: Home, wanted: readonly Resource[]): Promise<string[]> {
-  const warnings: string[] = []
-  for (const resource of wanted)
-    for (const owner of ownersIn(resource)) {
-      if (processSetOf(resource).lastVote === undefined) warnings.push(...unguardedVoteWarnings(home, owner.name))
-      const lost = await lostPlacesOf(home, owner)
-      if (lost.length > 0)
-        warnings.push(
-          `The data of ${owner.name} in ${lost.join(', ')} has vanished, and a deploy does not bring it back. Unless you have deleted it, check that its disk is mounted.`,
-        )
-    }
-  return warnings
+/** Finds the replicas whose data has vanished, also since `down`. */
+export async function findVanishedData(home: Home, wanted: readonly Resource[]): Promise<Observation['vanishedData']> {
+  const found = []
+  for (const owner of wanted.flatMap(ownersIn))
+    found.push({ replica: owner.name, places: await lostPlacesOf(home, owner) })
+  return found.filter(({ places }) => places.length > 0)
+}
+
+/** Warnings for a plan about the replicas that have voted, and whose last vote is no longer guarded. */
+export function voteWarnings(home: Home, wanted: readonly Resource[]): readonly string[] {
+  return wanted
+    .filter((resource) => processSetOf(resource).lastVote === undefined)
+    .flatMap(ownersIn)
+    .flatMap(({ name }) => unguardedVoteWarnings(home, name))
 }
 
 /** Finds the completed jobs whose work is missing: a component has started without its data, or will in the next deploy. */
@@ -81,7 +83,7 @@ function isLasting({ unmounted }: SetupLoss): boolean {
   return unmounted.length === 0 || !unmounted.every(isMounted)
 }
 
-/** Lets the `starting` ones of the replicas of a set go without the data that they have lost, because a deploy has warned of that. */
+/** Lets the `starting` ones of the replicas of a set go without the data that they have lost, because the safety rules have let a release pass. */
 export async function acceptLosses(
   home: Home,
   { id, replicas }: { readonly id: string; readonly replicas: readonly DesiredReplica[] },

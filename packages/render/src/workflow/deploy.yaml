@@ -32,6 +32,22 @@ run-name: ${{ inputs.dry_run && 'Plan' || 'Deploy' }} <stack> to ${{ inputs.envi
         required: true
         type: boolean
         default: false
+      confirm:
+        description: "Answer questions with yes: replace the outputs of jobs, or deploy an older commit"
+        required: true
+        type: boolean
+        default: false
+      keep_outputs:
+        description: Keep the outputs of changed jobs, such as a contract, and deploy the rest
+        required: true
+        type: boolean
+        default: false
+      set_values:
+        description: What becomes of chart values from an earlier --set
+        required: true
+        type: choice
+        options: [refuse, reuse, reset]
+        default: refuse
       dry_run:
         description: Stop after the plan; images are still built
         required: true
@@ -269,6 +285,9 @@ jobs:
           printf '%s\n' "$CONTENT" > "$KUBECONFIG"
       - name: Plan
         env:
+          CONFIRM: ${{ inputs.confirm }}
+          KEEP_OUTPUTS: ${{ inputs.keep_outputs }}
+          SET_VALUES: ${{ inputs.set_values }}
           KUBECONFIG: ${{ runner.temp }}/kubeconfig
         run: |
           set -euo pipefail
@@ -283,7 +302,14 @@ jobs:
           fi
           mkdir "$RUNNER_TEMP/plan"
           printf '%s\n' "${arguments[@]}" > "$RUNNER_TEMP/plan/arguments"
-          node_modules/.bin/windlass "${arguments[@]}" --dry-run | tee "$RUNNER_TEMP/plan/plan.txt"
+          answers=()
+          if [ "${arguments[0]}" = deploy ]; then
+            if [ "$CONFIRM" = true ]; then answers+=(--yes); fi
+            if [ "$KEEP_OUTPUTS" = true ]; then answers+=(--keep-outputs); fi
+            if [[ "$SET_VALUES" = reuse || "$SET_VALUES" = reset ]]; then answers+=("--$SET_VALUES-values"); fi
+          fi
+          printf '%s\n' "${arguments[@]}" "${answers[@]}" > "$RUNNER_TEMP/plan/command"
+          node_modules/.bin/windlass "${arguments[@]}" "${answers[@]}" --dry-run | tee "$RUNNER_TEMP/plan/plan.txt"
           {
             printf '## Plan for %s\n\n' "$ENVIRONMENT"
             head --bytes 900000 "$RUNNER_TEMP/plan/plan.txt" | sed 's/^/    /'
@@ -365,7 +391,7 @@ jobs:
           KUBECONFIG: ${{ runner.temp }}/kubeconfig
         run: |
           set -euo pipefail
-          mapfile -t arguments < "$RUNNER_TEMP/plan/arguments"
+          mapfile -t arguments < "$RUNNER_TEMP/plan/command"
           code=0
           node_modules/.bin/windlass "${arguments[@]}" || code=$?
           case "$code" in
@@ -410,7 +436,7 @@ jobs:
           # A retry of such a release makes no new one.
           kept='[(.clusters // [.])[].releases[-1].verdict | .whyKept // .mustStay] | any'
           if [ "$DEPLOY" = failed ] && jq --exit-status "$kept" "$RUNNER_TEMP/after.json" > /dev/null; then
-            echo '::error::The release has failed a check, and Windlass may not undo it. The step Deploy gives the ways out.'
+            echo '::error::The release has failed, and Windlass has kept it. The step Deploy gives the ways out.'
             finish failed 1
           fi
           if [ "$changes" = '[]' ]; then finish refused 0; fi

@@ -124,7 +124,13 @@ describe('the workflow of a stack', () => {
   it('builds no images if the stack file does not say how', async () => {
     const { workflow } = await renderText(shopWithoutImages)
     expect(Object.keys(workflow.jobs)).toEqual(['check', 'plan', 'deploy', 'notify'])
-    expect(Object.keys(workflow.on.workflow_dispatch.inputs)).toEqual(['environment', 'skip_preflight', 'dry_run'])
+    expect(Object.keys(workflow.on.workflow_dispatch.inputs)).toEqual([
+      'environment',
+      'skip_preflight',
+      'confirm',
+      'keep_outputs',
+      'dry_run',
+    ])
   })
 
   it('logs in to registries other than GitHub’s with repository secrets', async () => {

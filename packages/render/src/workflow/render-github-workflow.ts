@@ -63,6 +63,8 @@ export function renderGithubWorkflow({
     const account = host === 'ghcr.io' ? {} : registryAccount
     return { ...login, with: { ...login.with, registry: host, ...account } }
   }
+  const hasChart = environments.some(({ components }) => Object.values(components).some(({ kind }) => kind === 'chart'))
+  if (!hasChart) removeSetValues(workflow, steps)
   if (registry === undefined) removeImages(workflow)
   else {
     const components = new Set(images.flatMap(({ runs }) => Object.values(runs).flat()))
@@ -144,6 +146,15 @@ function textOf(header: readonly string[], workflow: object): string {
   return `${comment.join('\n')}\n${yaml}`
 }
 
+/** Only a chart takes `--set`. */
+function removeSetValues({ on }: GithubWorkflow, steps: readonly WorkflowStep[]): void {
+  delete on.workflow_dispatch.inputs['set_values']
+  for (const step of steps.filter(({ name }) => name === 'Plan')) {
+    delete step.env?.['SET_VALUES']
+    step.run = step.run?.replace(/^.*\$SET_VALUES.*\n/m, '') ?? ''
+  }
+}
+
 /** The workflow of a repository that builds none of the images. */
 function removeImages({ on, env, jobs }: GithubWorkflow): void {
   const { inputs } = on.workflow_dispatch
@@ -161,7 +172,7 @@ function removeImages({ on, env, jobs }: GithubWorkflow): void {
     for (const step of job.steps)
       if (step.name === 'Plan')
         step.run =
-          step.run?.replace(/^shopt[\s\S]*^fi\n/m, 'arguments=(deploy "$STACK_FILE" --env "$ENVIRONMENT")\n') ?? ''
+          step.run?.replace(/^shopt[\s\S]*?^fi\n/m, 'arguments=(deploy "$STACK_FILE" --env "$ENVIRONMENT")\n') ?? ''
   }
 }
 

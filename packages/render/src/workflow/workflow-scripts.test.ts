@@ -80,9 +80,10 @@ describe('the images of a run', () => {
 })
 
 describe('a plan', () => {
+  const noAnswers = { CONFIRM: 'false', KEEP_OUTPUTS: 'false' }
   const plan = (env: Readonly<Record<string, string>> = {}) => {
     runner.program('windlass', 'echo "3 components change"')
-    return runner.run({ job: 'plan', step: 'Plan', env })
+    return runner.run({ job: 'plan', step: 'Plan', env: { ...noAnswers, ...env } })
   }
 
   it('uses the stack file with the images of this run, and is what the deploy executes', () => {
@@ -100,6 +101,12 @@ describe('a plan', () => {
     expect(runner.argumentsOf('windlass')).toEqual(planned)
   })
 
+  it('passes the answers of the inputs to the deploy, but not to the preflight', () => {
+    expect(plan({ CONFIRM: 'true', KEEP_OUTPUTS: 'true' }).exitCode).toBe(0)
+    expect(runner.read('plan/command')).toMatch(/\n--yes\n--keep-outputs\n$/)
+    expect(runner.read('plan/arguments')).not.toContain('--yes')
+  })
+
   it('only sets a new image if a single component is selected', () => {
     runner.write('images/prices', `${prices}\n`)
     expect(plan({ COMPONENT: 'orders' }).exitCode).toBe(0)
@@ -114,7 +121,7 @@ describe('a plan', () => {
 
   it('fails if its command fails', () => {
     runner.program('windlass', 'exit 64')
-    expect(runner.run({ job: 'plan', step: 'Plan' }).exitCode).toBe(64)
+    expect(runner.run({ job: 'plan', step: 'Plan', env: noAnswers }).exitCode).toBe(64)
   })
 })
 
@@ -128,7 +135,7 @@ describe('a deploy', () => {
     { code: 64, outcome: 'refused' },
     { code: 130, outcome: 'interrupted' },
   ])('that ends with $code: $outcome', ({ code, outcome }) => {
-    runner.write('plan/arguments', 'deploy\nstacks/shop.yaml\n')
+    runner.write('plan/command', 'deploy\nstacks/shop.yaml\n')
     runner.program('windlass', `exit ${code}`)
     expect(runner.run({ job: 'deploy', step: 'Deploy' })).toMatchObject({ exitCode: code, outputs: { outcome } })
   })

@@ -1,7 +1,9 @@
 import type { Unverified } from '@windlass/facts/gate-state'
+import type { Observation } from '@windlass/target/observation'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import type { Plan } from '../plan/plan.ts'
 import { withoutRepeats } from '../plan/unverified.ts'
+import { withHarmsOf, withoutHarm } from '../records/harm.ts'
 import { expectedRelease, readUsableReleases } from '../records/history.ts'
 import type { Release } from '../records/release.ts'
 import type { Verdict } from '../records/verdict-schema.ts'
@@ -12,9 +14,10 @@ import { isRemark, storeChecks } from '../verdict/open-checks/stored-checks.ts'
 import type { RunSettings } from './trace-run.ts'
 
 export interface CheckedChange extends Pick<RunSettings, 'stage' | 'release'> {
-  readonly plan: RunnablePlan & Partial<Pick<Plan, 'ends'>>
+  readonly plan: RunnablePlan & Partial<Pick<Plan, 'ends' | 'intent'>>
   /** The release that ran before the change. */
   readonly previous: Release | undefined
+  readonly before: Observation
   /** The checks that were open before the change. */
   readonly stored: readonly Unverified[]
 }
@@ -25,14 +28,18 @@ export async function checksOfChange(
   change: CheckedChange,
   { unverified: found, after: observation }: Pick<Trace, 'unverified' | 'after'>,
 ): Promise<readonly Unverified[]> {
-  const { stage, plan } = change
+  const { stage, plan, before } = change
   const described = stage === 'rollback' ? change.previous : change.release
   if (stage === 'removal' || described === undefined) return found
-  const stored = stage === 'action' ? [] : change.stored
+  const stored = stage === 'action' ? [] : change.stored.map(withoutHarm)
   const release = { ...described, rendered: plan.rendered }
-  const run = { stage, operations: plan.operations, found }
-  if (observation === undefined) return withoutRepeats([...stored, ...found])
-  return openChecks({ ...context, release, observation, run, isQuick: plan.ends === 'applied' }, stored)
+  const own = found.map((check) => (change.stored.some(({ what }) => what === check.what) ? withoutHarm(check) : check))
+  const run = { stage, operations: plan.operations, found: own, before }
+  if (observation === undefined) return withoutRepeats([...stored, ...own])
+  const open = await openChecks({ ...context, release, observation, run, isQuick: plan.ends === 'applied' }, stored)
+  // The last release of a deploy answers for what the earlier ones have caused.
+  const isContinuation = plan.intent?.kind === 'deploy' && plan.intent.completes !== undefined
+  return isContinuation ? withHarmsOf(change.stored, open) : open
 }
 
 /** Stores the checks that an action or automatic rollback opened or closed. A new release stores them in its own verdict. */

@@ -4,6 +4,7 @@ import { askVersions } from '../findings/client-versions.ts'
 import { scheduledNotes } from '../findings/scheduled-notes.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import { withStandingFailure } from '../records/failed-checks.ts'
+import { failedByHarm } from '../records/harm.ts'
 import type { Verdict } from '../records/verdict-schema.ts'
 import { writeVerdict } from '../records/verdicts.ts'
 import { judge, type Trace } from '../verdict/judge.ts'
@@ -46,7 +47,7 @@ export async function conclude<Plan extends RunnablePlan, Result>(
   const after = await locked.target.observe({ isQuick: true, isPolled: true, signal: locked.signal }).catch(mayFail())
   const judged = await withLastLines(
     locked,
-    withStandingFailure(judge(trace, ending, after), ending.entry ?? {}),
+    failedByHarm(withStandingFailure(judge(trace, ending, after), ending.entry ?? {})),
     after,
   )
   const finalState = isCompleted ? after : undefined

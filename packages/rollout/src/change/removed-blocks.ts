@@ -19,7 +19,7 @@ interface EndedChange {
 
 /**
  * Asks Windlass's own nodes which blocks they have removed during a change, and adds that to its trace. Blocks in whose place the network had a chain get
- * a note, and lost ones leave the change not verified.
+ * a note, and lost ones are harm, unless the user has accepted their loss.
  */
 export async function withRemovedBlocks(
   context: TargetContext,
@@ -32,6 +32,8 @@ export async function withRemovedBlocks(
   const mayRemove = resyncs || consents.has('consensus-risk')
   // A node that was resynced while it was stopped finds out only after its start what its peers have.
   if (!mayRemove && !plan.rendered.workloads.some((workload) => isOwnChain(chainGateOf(workload)))) return trace
+  const isAccepted = consents.has('consensus-risk') || consents.has('new-data')
+  const loss = { command: 'windlass status', kind: 'lost-blocks', isHarm: !isAccepted || undefined } as const
   const { target, clock, signal } = context
   const observation = await target.observe({ isQuick: true, signal }).catch(mayFail({ fallback: { resources: [] } }))
   for (const { component, spec, nodes: replicas } of chainsOf({ rendered: plan.rendered, observation })) {
@@ -45,8 +47,7 @@ export async function withRemovedBlocks(
       for (const removal of removals.filter(isOfChange)) {
         const what = describeLoss(node, removal)
         if (what === undefined) notes.push(replacedInWords(name, removal))
-        else
-          unverified.push({ what, command: 'windlass status', kind: 'lost-blocks', subject: component, replica: name })
+        else unverified.push({ what, ...loss, subject: component, replica: name })
       }
     }
   }

@@ -60,12 +60,14 @@ test('restarts every replica while the quorum serves, and takes no release numbe
   expect(journal).toHaveLength(4)
 })
 
-test('a job runs before the service that needs it', async () => {
+test('a finished job runs only if it is named, and then before the service that needs it', async () => {
   const body = { ...goodBody, replicas: 1 }
   const api = simulatedResource({ id: 'sim/api', body, needs: ['sim/migrate'] })
   const job = simulatedResource({ id: 'sim/migrate', body })
   const once = { ...workload(job, 1), rolling: { kind: 'once', withinMs: 60_000 }, gates: [] } as const
-  const { plan } = await restart(await deployed({ resources: [api, job], workloads: [workload(api, 1), once] }))
+  const simulation = await deployed({ resources: [api, job], workloads: [workload(api, 1), once] })
+  expect(order(await restart(simulation))).toEqual(['api-0'])
+  const { plan } = await restart(simulation, { component: 'api', further: [{ component: 'migrate' }] })
   const [first, gate, second] = plan.operations
   expect([first?.component, gate?.kind, second?.component]).toEqual(['migrate', 'gate', 'api'])
   expect(second?.after).toEqual([gate?.id])

@@ -60,7 +60,7 @@ export const restartsPods = (id: string) => isKind(id, 'Deployment', 'StatefulSe
 /**
  * Plans a restart. Pure.
  *
- * Components restart in the order of a deploy, so a job runs before the service that needs it. Replicas that do not serve
+ * Components restart in the order of a deploy. A finished job runs again only if it is named. Replicas that do not serve
  * come first and together, because they may need each other. The others follow one at a time, each after the gates of
  * the one before. Throws `ROLLOUT_UNFINISHED` for a replica of another release.
  */
@@ -69,6 +69,7 @@ export function planRestart(options: RestartOptions): RunnablePlan {
   const context = planContext({ rendered, observation, intent: { kind: 'deploy' } })
   const operations: AnyOperation[] = []
   const surging: string[] = []
+  const finished: string[] = []
   let after: readonly string[] = []
   for (const resource of restartOrder(rendered, context)) {
     const observed = context.observed.get(resource.id)
@@ -84,6 +85,11 @@ export function planRestart(options: RestartOptions): RunnablePlan {
     }
     if (workload === undefined && !restartsPods(resource.id)) continue
     const choices = choicesOf(options, resource)
+    const isFinished = workload?.rolling.kind === 'once' && observed.readiness.state === 'ready'
+    if (isFinished && choices.every(isWholeStack)) {
+      if (choices.length > 0) finished.push(commandNameOf(resource, rendered.resources))
+      continue
+    }
     const restarted = new Set(operations.flatMap((one) => (one.kind === 'restart-replica' ? one.name : [])))
     const followers = choices.length > 0 ? [] : followersIn(resource, rendered.resources, restarted)
     const chosen = observed.replicas.filter((one) => isChosen(choices, one) || followers.includes(one.name))
@@ -102,8 +108,14 @@ export function planRestart(options: RestartOptions): RunnablePlan {
       ? `The scheduled job ${name} runs only by name: \`windlass restart ${name}\`.`
       : []
   })
+  if (finished.length > 0)
+    notes.push(`Finished jobs run again only by name: \`windlass restart ${finished.join(' ')}\`.`)
   const warnings = [...context.warnings, ...stoppedNotes(observation.resources)]
   return { rendered, operations, warnings, notes, surging, unverified: chosenAtZero(options).map(leftAtZero) }
+}
+
+function isWholeStack({ component, resource }: ReplicaChoice): boolean {
+  return component === undefined && resource === undefined
 }
 
 /** A scheduled job runs only if a name means it alone, and not as a part of a chart or of the whole stack. */

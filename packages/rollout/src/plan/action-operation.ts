@@ -98,6 +98,7 @@ export interface RunnablePlan
       | 'rerunJobs'
       | 'keptJobs'
       | 'keptStops'
+      | 'startsEmpty'
       | 'clientSwitches'
     >,
     Partial<Pick<Plan, 'intent' | 'failedBefore'>> {

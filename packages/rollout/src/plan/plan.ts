@@ -180,8 +180,10 @@ export interface Plan {
   readonly resuming?: readonly string[] | undefined
   /** The jobs with these ids run even if the target counts them as completed. */
   readonly rerunJobs?: readonly string[] | undefined
-  /** The jobs with these ids keep the outputs of their last run. */
+  /** The last run of the jobs with these ids, and its outputs, count for their new revision. */
   readonly keptJobs?: readonly string[] | undefined
+  /** The resources with these ids may start without their data, because the user has accepted that, or it comes back by itself. */
+  readonly startsEmpty?: readonly string[] | undefined
   readonly replacedOutputs?: readonly OutputReplacement[] | undefined
   /** These validators start only some time after their predecessors have ended. */
   readonly clientSwitches?: readonly ClientSwitch[] | undefined
@@ -235,6 +237,7 @@ export function skippedJobs({ operations, rendered }: Plan): readonly string[] {
 export interface Obstacle {
   readonly resource: string
   readonly code:
+    | 'ROLLOUT_DATA_MISSING'
     | 'ROLLOUT_FIELD_OWNED'
     | 'ROLLOUT_KIND_HIDDEN'
     | 'ROLLOUT_IMMUTABLE'

@@ -34,6 +34,7 @@ const unverifiedCheckSchema = z.object({
   settings: z.string().optional(),
   replica: z.string().optional(),
   pods: z.array(z.string()).readonly().optional(),
+  isHarm: z.boolean().optional(),
   failure: z.object({ release: z.int(), usual: z.object({ requests: z.int(), failed: z.int() }) }).optional(),
 })
 
@@ -54,7 +55,7 @@ export const verdictSchema = z.object({
   notes: z.array(z.string()).readonly().optional(),
   /** The reason for a failure. */
   cause: causeSchema.optional(),
-  /** Says why nothing was undone, if the change has completed and has failed a check. It follows the word "because". */
+  /** Says why nothing was undone, if the change has completed and has failed. It follows the word "because". */
   whyKept: z.string().optional(),
   /** Whether the change has stopped at a failure that must not be undone. */
   mustStay: z.boolean().optional(),
@@ -111,14 +112,15 @@ export function verdictLines(
   { cause, whyKept, stays, notes = [], unverified, next }: Verdict,
   windlass: (command: string) => string,
 ): readonly string[] {
+  const harms = cause?.kind === 'harm' ? unverified.filter(({ isHarm }) => isHarm) : []
+  const failures = harms.length > 0 ? harms.map(({ what, command }) => `${what}; run \`${command}\``) : [cause?.what]
+  const kept = [...failures.map((what) => `failed: ${what}`), `Nothing was undone, because ${whyKept}.`]
   return [
-    ...(cause && whyKept
-      ? [`failed: ${cause.what}`, `Nothing was undone, because ${withCommandWords(whyKept, windlass)}.`]
-      : []),
+    ...(cause && whyKept ? kept.map((line) => withCommandWords(line, windlass)) : []),
     ...stays.map(({ what }) => what),
     ...notes.map((note) => `note: ${note}`),
     ...unverified
-      .filter((check) => !(check.failure && whyKept))
+      .filter((check) => !(check.failure && whyKept) && !harms.includes(check))
       .map((check) => withCommandWords(unverifiedLine(check), windlass)),
     ...next.slice(0, 1).map((step) => nextStepLine(step, windlass)),
   ]

@@ -124,6 +124,7 @@ async function runApply(operation: OperationOf<'apply'>, context: OperationConte
       migration: context.migrationJobs?.get(resource.id),
       runsAgain,
       keepsOutputs,
+      acceptsNewData: context.plan.startsEmpty?.includes(resource.id),
       stopped,
       signal,
     })
@@ -229,7 +230,9 @@ async function runReplacement(
     await allowRewind(operation, { ...context, signal: stopSignal })
     const isHalted = context.plan.halted?.has(id)
     const keepsStrategy = !context.plan.rendered.workloads.some(({ resource }) => resource === id)
-    const replica = { id, ordinal, isHalted, keepsStrategy, migration: context.migrationJobs?.get(id), signal }
+    const acceptsNewData = context.plan.startsEmpty?.includes(id)
+    const migration = context.migrationJobs?.get(id)
+    const replica = { id, ordinal, isHalted, keepsStrategy, acceptsNewData, migration, signal }
     await reporting(operation, context, target.replaceReplica(replica))
     return { state: 'done' }
   }

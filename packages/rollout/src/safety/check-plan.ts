@@ -9,6 +9,7 @@ import { withoutOperations } from '../plan/operation-graph.ts'
 import type { Obstacle } from '../plan/plan.ts'
 import { type Consents, noConsents } from '../store/consent.ts'
 import type { PastSigner } from '../store/signer-record.ts'
+import { reviewNewData } from './data/new-data-rule.ts'
 import { asPastSigner } from './keys/past-signers.ts'
 import { PlanEffects, startsReplicas } from './plan-effects.ts'
 import { type Risk, riskInWords } from './risk.ts'
@@ -53,10 +54,11 @@ export function checkPlan<Plan extends RunnablePlan & Partial<Pick<Checked, 'obs
   const ofStops = Object.values(stopRules).flatMap((rule) => [...rule(effects, situation)])
   const isTaken = ({ isIntended, obstacle: { consent } }: StopRisk) => isIntended || (consent && consents.has(consent))
   const refusedStops = ofStops.filter((risk) => !isTaken(risk)).map(({ obstacle }) => obstacle)
+  const newData = reviewNewData(effects, situation, consents)
   const isWithheld = withheldBy(refused, effects, situation)
   const operations = plan.operations.map((one) => (acceptsDoubleSigning ? one : awaitingSigners(one, situation)))
   const cleared = operations
-    .filter((operation) => !isWithheld(operation) && refusedStops.length === 0)
+    .filter((operation) => !isWithheld(operation) && !newData.isWithheld(operation) && refusedStops.length === 0)
     .map((operation) => [operation.id, clear(operation, { effects, situation, risks })] as const)
   const refusals = refused
     .map(
@@ -66,16 +68,18 @@ export function checkPlan<Plan extends RunnablePlan & Partial<Pick<Checked, 'obs
         consent: risk.kind === 'still-running' ? undefined : 'double-signing',
       }),
     )
-    .concat(refusedStops)
+    .concat(refusedStops, newData.refusals)
   const rewinds = consents.has('consensus-risk') ? disputedForks(situation) : undefined
   const rewound = situation.wanted.filter((holder) => rewinds?.has(holder.resource) && effects.starts(holder))
   return {
     ...plan,
     operations,
+    startsEmpty: newData.startsEmpty.length > 0 ? newData.startsEmpty : undefined,
     warnings: [
       ...plan.warnings,
       ...situation.warnings,
       ...sentencesOf(warned),
+      ...newData.warnings,
       ...ofStops.filter(isTaken).map(({ warning }) => warning),
       ...unavoidablePauses(effects, situation),
       ...standingVotes(plan.rendered, situation),
@@ -214,7 +218,7 @@ export function withoutObstructed<Plan extends RunnablePlan & Checked>(plan: Pla
   return { ...plan, operations: withoutOperations(plan.operations, mustNotRun) }
 }
 
-/** Says why a rollback has left some workloads as they are, and how to go on. */
+/** Says why a release has left some workloads as they are, and how to go on. */
 export function refusalsInWords({ refusals }: Checked): string {
   return [...new Set(refusals.map(({ why, hint }) => `${why}. ${hint}`))].join(' ')
 }

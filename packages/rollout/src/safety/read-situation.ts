@@ -17,6 +17,7 @@ import type { Release } from '../records/release.ts'
 import { type PastSigner, readSigners, withLatest, writeSigners } from '../store/signer-record.ts'
 import { readStopRecord } from '../store/stop-record.ts'
 import type { TargetContext } from '../store/target-context.ts'
+import { keptClaims } from './data/empty-starts.ts'
 import { findLeftMigrations } from './data/migration-rule.ts'
 import { decodeStops } from './decode-stops.ts'
 import { asPastSigner } from './keys/past-signers.ts'
@@ -65,7 +66,12 @@ export async function readSituation(
   const isSameStack = storedStack(good?.description).name === storedStack(known.wanted.description).name
   const absent = deployed.filter(({ id }) => isSameStack && !present.some((holder) => holder.id === id))
 
-  const data = await inspectData(context, { before: [...present, ...absent], wanted, recorded })
+  const data = await inspectData(context, {
+    before: [...present, ...absent],
+    wanted,
+    recorded,
+    kept: wanted.flatMap((holder) => keptClaims({ absent, releases }, holder)),
+  })
   // Windlass up to format 4 kept no signer record, so infer the past signers from its last release.
   const unrecorded = [...absent, ...present].filter(({ id }) => !recorded.some((signer) => signer.id === id))
   const running = present.filter((holder) => replicasOf(known, holder).length > 0)
@@ -224,16 +230,20 @@ async function askChains(
   return new Map((await Promise.all(asked)).flat())
 }
 
-/** Looks only at the data of signers, and at the data that the release drops or adds. */
+interface InspectedData extends Readonly<Record<'before' | 'wanted' | 'recorded', readonly Holder[]>> {
+  readonly kept: readonly Claim[]
+}
+
+/** Looks only at the data of signers, at the data that the release drops or adds, and at the claims that `down` has `kept`. */
 async function inspectData(
   { target, signal }: TargetContext,
-  { before, wanted, recorded }: Readonly<Record<'before' | 'wanted' | 'recorded', readonly Holder[]>>,
+  { before, wanted, recorded, kept }: InspectedData,
 ): Promise<Situation['data']> {
   const placesOf = (holders: readonly Holder[]): readonly Claim[] => holders.flatMap(({ data }) => data)
   const dropped = wanted.length === 0 ? [] : claimsExcept(placesOf(before), placesOf(wanted))
   const added = dropped.length === 0 ? [] : claimsExcept(placesOf(wanted), placesOf(before))
   const ofSigners = placesOf([...before, ...wanted, ...recorded].filter(({ signs }) => maySign(signs)))
-  return statesOf({ target, signal }, [...dropped, ...added, ...ofSigners])
+  return statesOf({ target, signal }, [...dropped, ...added, ...ofSigners, ...kept])
 }
 
 interface Inspector {

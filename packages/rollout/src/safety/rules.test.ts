@@ -44,12 +44,14 @@ test('a new signer with another secret is warned of the votes that an earlier on
   expect(plan.warnings.join()).toContain('val may get the key of node')
 })
 
-test('other data that stays behind is named, and a stateless service is renamed without an outage', async () => {
+test('other data stays behind only with a consent, and a stateless service is renamed without an outage', async () => {
   const { deploy } = await running({ name: 'db', volume: 'rows' }, { name: 'api', secret: 'token' })
-  const { plan } = await deploy([
+  const renamed = [
     { name: 'store', volume: 'empty' },
     { name: 'web', secret: 'token' },
-  ])
+  ]
+  await expect(deploy(renamed)).rejects.toMatchObject({ code: 'ROLLOUT_DATA_MISSING' })
+  const { plan } = await deploy(renamed, { consents: new Set(['new-data']) })
   expect(plan.leftBehind).toEqual(['The data of db is not copied, and stays in the volume claim rows.'])
   expect(plan.operations.find(({ id }) => id === 'remove:sim/api')?.phase).toBe('removal')
 })

@@ -43,6 +43,8 @@ export interface Situation {
   readonly pods: readonly RunningPod[]
   /** The state of the data of each claim, by claim id. */
   readonly data: ReadonlyMap<string, DataState>
+  /** What a deploy must not start unless the user accepts new data. Rollbacks get only warnings, and actions have none. */
+  readonly emptyStarts?: readonly EmptyStart[] | undefined
   readonly migrations?: readonly LeftMigration[] | undefined
   /** The nodes' responses by resource id, for chains where readiness alone does not show which nodes the quorum needs. */
   readonly chains: ReadonlyMap<string, AskedChain>
@@ -54,6 +56,16 @@ export interface Situation {
   /** Descriptions of the sources that could not be read while looking for other holders of keys. */
   readonly unread?: readonly string[]
   readonly warnings: readonly string[]
+}
+
+/** A workload that would start without the data that it had. */
+export interface EmptyStart {
+  readonly holder: Holder
+  /** One clause that says what it would lack. */
+  readonly why: string
+  readonly remedy: string
+  /** Whether the data can come back by itself, or has no value, so that a warning suffices. */
+  readonly isHarmless: boolean
 }
 
 export function stateOf({ data }: Pick<Situation, 'data'>, claim: Claim): DataState {

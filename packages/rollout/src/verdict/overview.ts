@@ -53,7 +53,7 @@ export async function overviewOf(context: TargetContext & Pick<SnapshotOptions, 
   const verdictOf =
     release && (await readVerdicts({ records: target.records, signal }).catch(mayFail({ fallback: migratedVerdict })))
   const stored = release && verdictOf?.(release)
-  const mayHaveRecovered = release && stored?.cause?.kind === 'client-errors' && seen.unverified
+  const mayHaveRecovered = release && stored?.whyKept !== undefined && seen.unverified
   const verdict = mayHaveRecovered ? withOpenChecks(stored, release, seen.unverified) : stored
   const isEmpty = status.replicas.length === 0 && problems.every(({ cause }) => cause === 'no-release')
   return {

@@ -14,10 +14,8 @@ test.each([
 })
 
 test.each([
-  [{ rerunOn: ['migrations'] }, 0],
-  [{ rerunOn: ['migrations'], retries: 2 }, 2],
-  [{ rerunOn: ['contracts'], outputs: ['address'] }, 3],
-  [{}, 3],
+  [{}, 0],
+  [{ retries: 2 }, 2],
 ])('a job with %j has %i retries', async (settings, retries) => {
   const text = JSON.stringify({ name: 'shop', components: { job: { kind: 'job', run: ['migrate'], ...settings } } })
   const loaded = await loadStack({ path: 'stack.yaml', readFile: async () => text })

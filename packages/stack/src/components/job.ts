@@ -9,8 +9,6 @@ const outputNamesSchema = z
   .array(z.string().regex(/^[A-Za-z_]\w*$/, 'expected the name of an output: letters, digits, underscores'))
   .optional()
 
-export const defaultRetries = 3
-
 export const jobSchema = z
   .strictObject({
     kind: z.literal('job').describe('A program that runs once per release and succeeds with exit code 0'),
@@ -51,8 +49,8 @@ export const jobSchema = z
       .int()
       .min(0)
       .max(100)
-      .default(defaultRetries)
-      .describe('Number of retries after a failure; by default none for a migration with `rerunOn`'),
+      .default(0)
+      .describe('Number of retries after a failure or an eviction; each repeats what the last attempt has done'),
     deadlineSeconds: z
       .int()
       .min(1)

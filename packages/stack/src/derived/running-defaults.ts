@@ -12,6 +12,7 @@ const keptSettings = [...images, ['history'], ['newHistoryUntil'], ['importedHis
 /** The settings that a description leaves to Windlass and that a running component keeps, each with its component first. */
 export function unwrittenSettings(written: Readonly<Record<string, unknown>>, { components, target }: Stack) {
   const settingsOf = (component: Component) => {
+    if (component.kind === 'job') return [['retries']]
     if (component.kind === 'ingress') return target === 'local' ? ingressSwitches.map((key) => [key]) : []
     return component.kind === 'validator' || (component.kind === 'chain' && component.beacon) ? keptSettings : []
   }
@@ -19,6 +20,9 @@ export function unwrittenSettings(written: Readonly<Record<string, unknown>>, { 
     .flatMap(([name, component]) => settingsOf(component).map((path) => [name, ...path]))
     .filter((path) => valueAt(written, path) === undefined)
 }
+
+/** A job that has got this many retries by default keeps them until its next change. */
+const formerRetries = 3
 
 /** Time in which a new validator must have started once. */
 const firstStartMs = 2 * 3_600_000
@@ -38,6 +42,7 @@ export function withRunningDefaults(
     const [holder, before] = [valueAt(components, holderPath), valueAt(running?.components, holderPath)]
     if (!isRecord(holder)) continue
     const isSame = isRecord(before) && before['client'] === holder['client'] && before['kind'] === holder['kind']
+    if (key === 'retries' && valueAt(before, [key]) !== formerRetries) continue
     if (key === 'graceful' && valueAt(before, [key]) === undefined && mayHaveEarlierWatcher(running)) continue
     // A partial deploy takes the ingress from the running release, where the setting already has its value.
     if (ingressSwitches.includes(key))

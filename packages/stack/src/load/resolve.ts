@@ -144,11 +144,7 @@ function defaultsOf(value: Fields, target: StackTarget | undefined): Fields {
   if (isBuiltinProgram(image) && builtinPrograms[image].kind === kind) return builtinPrograms[image].defaults
   // What runs locally needs no image; the name tells what it is.
   const program = Array.isArray(value['run']) ? value['run'][0] : contextOf(value['build'])
-  // A second attempt would repeat what a failed migration has done. Other jobs keep the default that they were released with.
-  const isMigration =
-    kind === 'job' && value['rerunOn'] !== undefined && !('outputs' in value || 'secretOutputs' in value)
-  if (target === 'local' && program !== undefined)
-    return isMigration ? { image: program, retries: 0 } : { image: program }
+  if (target === 'local' && program !== undefined) return { image: program }
   // A `run` that is no list is reported by itself, and not also as a missing image.
   return target === 'local' && value['run'] !== undefined ? { image: 'program' } : {}
 }

@@ -47,23 +47,18 @@ function regeneratedValues(before: Resource, secret: Resource): string | undefin
   return `The values of ${objectName(secret.id)} change, although those of its chart do not. If the chart makes one from the time, set it in the values.`
 }
 
-/** Warns when a removed custom resource has storage. Its operator owns the volumes, so Windlass cannot retain them. */
-export function operatorVolumes(removed: readonly Resource[]): readonly string[] {
-  return removed
-    .filter((resource) => isCustomResource(resource) && mayOwnVolumes(resource) && !isKept(resource))
-    .map(
-      ({ id }) =>
-        `Removing ${objectName(id)} may make its operator delete its volumes. The annotation helm.sh/resource-policy: keep leaves such an object in place.`,
-    )
+/** Whether an object is a custom resource with storage. Its operator owns the volumes, and may delete them with it. */
+export function ownsVolumes(resource: Pick<Resource, 'id' | 'body'>): boolean {
+  return isCustomResource(resource) && mayOwnVolumes(resource)
 }
 
-function isCustomResource({ id }: Resource): boolean {
+function isCustomResource({ id }: Pick<Resource, 'id'>): boolean {
   const [group = ''] = id.split('/')
   return group.includes('.') && !group.endsWith('.k8s.io')
 }
 
 /** Guesses from the names of its fields whether an object has volumes that end with it. */
-function mayOwnVolumes({ body }: Resource): boolean {
+function mayOwnVolumes({ body }: Pick<Resource, 'body'>): boolean {
   const spec = JSON.stringify(objectBody(body).spec ?? {})
   return /"(\w*storage\w*|\w*volumeClaim\w*|persistence|volume)":/i.test(spec) && !spec.includes('"deleteClaim":false')
 }

@@ -6,7 +6,7 @@ import { readStopRecord } from '@windlass/rollout/stop-record'
 import { defaultEnvironment } from '@windlass/stack/description'
 import { endangeredBackups } from '@windlass/stack/loss-warnings'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
-import { operatorVolumes, unmarkedSecrets } from '@windlass/target/data-warnings'
+import { unmarkedSecrets } from '@windlass/target/data-warnings'
 import type { ObservedResource } from '@windlass/target/observation'
 import type { RecordStore } from '@windlass/target/record-store'
 import { replacedDataNotes } from '../backups/replaced-data-notes.ts'
@@ -103,8 +103,7 @@ async function warnOfLosses({ records, place }: OpenedTarget, context: CommandCo
   const release = expectedRelease(releases)
   const stack = stackSchema.safeParse(release?.description).data
   const resources = release?.rendered.resources ?? []
-  if (place !== undefined)
-    sayWarningLines([...operatorVolumes(resources), ...(stack ? unmarkedSecrets(stack, resources) : [])], context)
+  if (place !== undefined && stack) sayWarningLines(unmarkedSecrets(stack, resources), context)
   const isRolledBack = release?.intent.kind === 'rollback' || releases.at(-1)?.status === 'rolled-back'
   const hasCompose = Object.values(stack?.components ?? {}).some(({ kind }) => kind === 'compose')
   if (isRolledBack && hasCompose) sayWarningLines([rolledBackCompose], context)

@@ -12,7 +12,6 @@ import { commandOf, commandText } from '@windlass/rollout/command'
 import { type ConsentFlags, consentsOf, flagOf } from '@windlass/rollout/consent'
 import { isBroken } from '@windlass/rollout/failed-checks'
 import { isHalfway, latestRelease, readHistory } from '@windlass/rollout/history'
-import { runsJob } from '@windlass/rollout/job-runs'
 import { outdatedOutputs } from '@windlass/rollout/lost-setups'
 import type { OutputReplacement } from '@windlass/rollout/plan'
 import type { Release } from '@windlass/rollout/release'
@@ -35,9 +34,8 @@ import {
 import { runRelease } from '@windlass/rollout/run-release'
 import { migratedVerdict, readVerdicts } from '@windlass/rollout/verdicts'
 import { currentNameOf } from '@windlass/stack/former-name'
-import { usedOutputs } from '@windlass/stack/job-outputs'
 import { stackSchema } from '@windlass/stack/stack'
-import { type CommandContext, type CommandResult, done, exitCode, usageError } from '../command.ts'
+import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
 import { confirmRisk } from '../deploy/confirm-risk.ts'
 import { deployResult } from '../deploy/deploy-result.ts'
 import { withKeptSecrets } from '../deploy/kept-secrets.ts'
@@ -52,7 +50,6 @@ import { commandWords } from '../load/command-words.ts'
 import { openRunningTarget, type RunningFlags } from '../load/running-release.ts'
 import { loadCurrentFile } from '../load/wanted-stack.ts'
 import { actionResult, throwFailure } from '../operate/action-result.ts'
-import { agrees } from '../operate/agrees.ts'
 import { procedureOf } from '../operate/procedure.ts'
 import { routeLines, serviceAddresses, serviceAddressLines } from '../operate/service-addresses.ts'
 import { chooseReporter } from '../reporters/rollout/choose-reporter.ts'
@@ -217,10 +214,6 @@ async function rollBackProgramsAndData(rollback: Rollback): Promise<CommandResul
   const { number, wanted, releases, backups, flags, target, context } = rollback
   const { windlass } = commandWords(flags, undefined, context)
   const names = backups.map(({ component }) => currentNameOf(latestRelease(releases)?.description, component))
-  // Prompt only in a terminal, because existing scripts roll back without `--yes`.
-  const question = `Replace the data of ${names.join(', ')}? The present data is kept beside it.`
-  if (!flags.dryRun && !(await agrees(question, flags.yes ?? false, context, 'agree')))
-    return { exitCode: exitCode.failed, data: { state: 'declined' }, lines: ['nothing was changed'] }
   const withData = {
     to: number,
     destination: wanted.rendered,
@@ -296,7 +289,7 @@ async function addressesOf(
   return serviceAddressLines(serviceAddresses(stack, resources))
 }
 
-/** Warns before a rollback across a migration in a post-upgrade hook, and asks in a terminal. Throws `WINDLASS_DECLINED`. */
+/** Warns before a rollback across a migration in a post-upgrade hook, and asks whether to go on. Throws `WINDLASS_DECLINED`. */
 function confirmLateMigration(
   { number, releases }: { readonly number: number; readonly releases: readonly Release[] },
   yes: boolean,
@@ -314,44 +307,18 @@ function confirmLateMigration(
   }
 }
 
-/**
- * Warns before a rollback brings back outputs whose contracts may be gone, or repeats a job on them, and asks in a terminal.
- * Throws `WINDLASS_DECLINED`.
- */
+/** Asks before a rollback brings back outputs whose contracts may be gone. Throws `WINDLASS_DECLINED`. */
 function confirmReturningOutputs(
   returning: readonly OutputReplacement[],
   yes: boolean,
   context: CommandContext,
 ): Precaution {
-  return async ({ changeContext, plan, rendered, description, releases, isDryRun, say }) => {
+  return async ({ changeContext, rendered, isDryRun, say }) => {
     if (returning.length === 0) return
-    const outdated = (await outdatedOutputs(changeContext, rendered, [])).map(({ subject }) => subject)
-    const repeated = jobsUsing(returning, description).filter((job) => runsJob(plan, job, releases))
-    const warning = [
-      ...[...new Set(outdated)].map(
-        (job) => `These outputs of ${job} are from before a reset or loss of data, so what they name may be gone.`,
-      ),
-      ...repeated.map(
-        (job) =>
-          `${job} runs a second time with the earlier outputs, and repeats any transactions that it sends. To skip it, give it \`migrates: true\`.`,
-      ),
-    ].join(' ')
-    if (warning === '') return
+    const jobs = new Set((await outdatedOutputs(changeContext, rendered, [])).map(({ subject }) => subject))
+    if (jobs.size === 0) return
+    const warning = `These outputs of ${[...jobs].join(', ')} are from before a reset or loss of data, so what they name may be gone.`
     if (isDryRun) return say(warning)
-    const remedy = 'Follow the warning, or undo your edits and deploy.'
-    await confirmRisk({ warning, question: 'Roll back anyway?', remedy }, yes, context)
+    await confirmRisk({ warning, question: 'Roll back anyway?', remedy: 'Undo your edits, and deploy.' }, yes, context)
   }
-}
-
-/** Lists the jobs that use these outputs, except for smoke tests, scheduled jobs and those that declare `migrates`. */
-function jobsUsing(returning: readonly OutputReplacement[], description: unknown): readonly string[] {
-  const components = stackSchema.safeParse(description).data?.components ?? {}
-  return Object.entries(components).flatMap(([name, job]) => {
-    if (job.kind !== 'job' || job.after.length > 0 || job.schedule !== undefined || job.migrates !== undefined)
-      return []
-    const usesOne = usedOutputs(job).some((used) =>
-      returning.some(({ component, outputs }) => component === used.job && outputs.includes(used.name)),
-    )
-    return usesOne ? name : []
-  })
 }

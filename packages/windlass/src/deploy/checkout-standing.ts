@@ -4,7 +4,6 @@ import { runsJob } from '@windlass/rollout/job-runs'
 import { migratorsOf } from '@windlass/rollout/may-migrate'
 import type { Precaution, PrecautionFacts } from '@windlass/rollout/release-context'
 import { type Commit, commitText, readReleaseDetails } from '@windlass/rollout/release-details'
-import { takenBackWarnings } from '@windlass/rollout/taken-back'
 import type { CommandContext } from '../command.ts'
 import { type CommitRelation, relationOfCommit } from '../load/git-commit.ts'
 import type { Running } from '../load/running-release.ts'
@@ -42,7 +41,7 @@ export function lackingCommitText({ running, relation }: CheckoutStanding): stri
   return `The running ${commitText({ ...running, hasEdits: false })} (${running.subject}) ${relationsInWords[relation]}.`
 }
 
-/** Warns before a deploy undoes the commits that this checkout lacks, and asks in a terminal. Throws `WINDLASS_DECLINED`. */
+/** Asks before a checkout that is provably older undoes the commits that it lacks. Throws `WINDLASS_DECLINED`. */
 export function confirmOlderCheckout(
   standing: CheckoutStanding,
   deploy: { readonly commit: Commit | undefined; readonly yes: boolean; readonly words: CommandWords },
@@ -66,15 +65,12 @@ export function confirmOlderCheckout(
 
 /** A shallow clone knows no earlier commit, and an amended one has left the history. So only the releases can show a step back. */
 async function undoesRelease(facts: PrecautionFacts, commit: Commit | undefined): Promise<boolean> {
-  const { changeContext, current: running, description, plan } = facts
+  const { changeContext, current: running } = facts
   if (running === undefined) return false
   const stored = { records: changeContext.target.records, signal: changeContext.signal }
   const { releases } = await readHistory({ ...stored, known: facts.releases })
   const detailsOf = await readReleaseDetails(stored)
   const firstWith = (hash: string | undefined) => releases.findIndex((one) => detailsOf(one).commit?.hash === hash)
   const [own, ofRunning] = [firstWith(commit?.hash), firstWith(detailsOf(running).commit?.hash)]
-  if (own >= 0) return own < ofRunning
-  return (
-    (await takenBackWarnings({ ...stored, running, description, intent: plan.intent, kinds: ['deploy'] })).length > 0
-  )
+  return own >= 0 && own < ofRunning
 }

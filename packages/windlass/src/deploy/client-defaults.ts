@@ -1,7 +1,11 @@
 import { latestRelease, readUsableReleases } from '@windlass/rollout/history'
 import { imageTooOldFor } from '@windlass/stack/client-versions'
+import { valueAt } from '@windlass/stack/path'
 import { withRunningDefaults } from '@windlass/stack/running-defaults'
 import { parseStack, type Stack } from '@windlass/stack/stack'
+import type { Rendered } from '@windlass/target/resource'
+import { isInGroup, isProcessSet } from '@windlass/target/resource-id'
+import type { StoredRecords } from '@windlass/target/stored-record'
 import type { Target } from '@windlass/target/target'
 import type { CommandContext } from '../command.ts'
 import { withSlashingHistories } from '../operate/slashing-histories.ts'
@@ -35,4 +39,25 @@ export async function keepClientDefaults(
     resources.some(({ component, replicas }) => component === name && replicas.length > 0),
   )
   return withSlashingHistories(kept, Object.fromEntries(running), warn)
+}
+
+/**
+ * Returns the `described` stack with today's retries for the jobs that have kept earlier ones, but change now. Returns `undefined` if there
+ * is no such job. Only the prepared resources show a change of code.
+ */
+export async function withDefaultsOfChangedJobs(
+  described: Stack,
+  { stack, prepared }: { readonly stack: Stack; readonly prepared: Rendered },
+  stored: StoredRecords,
+): Promise<Stack | undefined> {
+  const retriesIn = ({ components }: Stack, name: string) => valueAt(components, [name, 'retries'])
+  const keeping = Object.keys(stack.components).filter((name) => retriesIn(stack, name) !== retriesIn(described, name))
+  if (keeping.length === 0) return undefined
+  const earlier = latestRelease((await readUsableReleases(stored)).releases)?.rendered.resources ?? []
+  const changed = prepared.resources
+    .filter(({ id, component }) => keeping.includes(component) && (isProcessSet(id) || isInGroup(id, 'batch')))
+    .filter(({ digest }) => !earlier.some((one) => one.digest === digest))
+    .map(({ component }) => component)
+  if (changed.length === 0) return undefined
+  return { ...described, unwritten: described.unwritten?.filter(([name = '']) => !changed.includes(name)) }
 }

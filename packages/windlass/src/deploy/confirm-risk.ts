@@ -1,6 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { CommandContext } from '../command.ts'
-import { askOrContinue } from '../operate/agrees.ts'
+import { answerTo } from '../operate/agrees.ts'
 import { sayWarningLines } from '../reporters/warning-lines.ts'
 
 interface Risk {
@@ -10,14 +10,18 @@ interface Risk {
   readonly remedy: string
 }
 
-/** Warns of a risk, and asks in a terminal whether to continue. Throws `WINDLASS_DECLINED`. */
+/** Warns of a risk, and asks whether to continue. Throws `WINDLASS_DECLINED`, or `WINDLASS_USAGE` without an answer. */
 export async function confirmRisk(
   { warning, question, remedy }: Risk,
   yes: boolean,
   context: CommandContext,
 ): Promise<void> {
   sayWarningLines([warning], context)
-  const answer = await askOrContinue(`${question} [y/N]`, yes, context)
-  if (answer !== undefined && !/^y(es)?$/.test(answer))
-    throw new CodedError('WINDLASS_DECLINED', 'Nothing was changed.', { hint: remedy })
+  if (yes) return
+  const answer = await answerTo(
+    `${question} [y/N]`,
+    `Nothing was changed. ${remedy} To go on anyway, pass --yes.`,
+    context,
+  )
+  if (!/^y(es)?$/.test(answer)) throw new CodedError('WINDLASS_DECLINED', 'Nothing was changed.', { hint: remedy })
 }

@@ -41,7 +41,7 @@ export async function deployFile(given: DeployOptions): Promise<UpgradingResult>
   const replaced = planned?.plan.replacedOutputs ?? []
   const announce = replacementAnnouncer(options)
   if (planned) announce(planned.plan)
-  const keepsOutputs = await choosesToKeep(replaced, options)
+  const keepsOutputs = await choosesToKeep(replaced, latest, options)
   const chosen = { ...(keepsOutputs ? withKeptOutputs(options) : options), startedAtMs: Date.now() }
 
   const before = await readPublicOutputs(target, latest, drain)

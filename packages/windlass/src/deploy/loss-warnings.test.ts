@@ -1,7 +1,7 @@
 import { renderKubernetes } from '@windlass/render/kubernetes/render-kubernetes'
 import { backupWarnings, endangeredBackups, forgottenAlerts } from '@windlass/stack/loss-warnings'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
-import { operatorVolumes, replacedSecrets, unmarkedSecrets } from '@windlass/target/data-warnings'
+import { ownsVolumes, replacedSecrets, unmarkedSecrets } from '@windlass/target/data-warnings'
 import { outdatedGuards } from '@windlass/target/guard-warnings'
 import type { Resource } from '@windlass/target/resource'
 import { expect, test } from 'vitest'
@@ -86,15 +86,23 @@ test('new values of a chart explain those of its Secret', () => {
   expect(replacedSecrets(after, changed, resourcesOf(chartOf(secret)), [])).toEqual([])
 })
 
-test('a removal warns of the volumes of an operator, and of passwords that do not stay with the data', () => {
-  const cluster = { apiVersion: 'postgresql.cnpg.io/v1', kind: 'Cluster', spec: { storage: { size: '1Gi' } } }
+test('a removal warns of passwords that do not stay with the data', () => {
   const claim = { apiVersion: 'v1', kind: 'PersistentVolumeClaim' }
   const warningsWith = (annotations: object) => {
-    const stack = chartOf(...[cluster, claim, secret].map((one) => ({ ...one, metadata: { name: 'pg', annotations } })))
-    return [...operatorVolumes(resourcesOf(stack)), ...unmarkedSecrets(stack, resourcesOf(stack))]
+    const stack = chartOf(...[claim, secret].map((one) => ({ ...one, metadata: { name: 'pg', annotations } })))
+    return unmarkedSecrets(stack, resourcesOf(stack))
   }
-  expect(warningsWith({})).toEqual(saying('Removing Cluster pg', 'Secret pg'))
+  expect(warningsWith({})).toEqual(saying('Secret pg'))
   expect(warningsWith({ 'helm.sh/resource-policy': 'keep' })).toEqual([])
+})
+
+test.each([
+  ['postgresql.cnpg.io/v1/Cluster/pg', { storage: { size: '1Gi' } }, true],
+  ['kafka.strimzi.io/v1/KafkaNodePool/pool', { storage: { deleteClaim: false } }, false],
+  ['cert-manager.io/v1/Certificate/site', { secretName: 'site' }, false],
+  ['apps/v1/StatefulSet/db', { volumeClaimTemplates: [] }, false],
+])('the volumes of %s with %j end with it: %s', (id, spec, expected) => {
+  expect(ownsVolumes({ id, body: { spec } })).toBe(expected)
 })
 
 test('a restart warns of a detector that has its alerts only in its pods', () => {

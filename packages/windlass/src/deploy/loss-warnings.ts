@@ -7,7 +7,7 @@ import { type CheckedWorkload, checkedWorkloads } from '@windlass/stack/checked-
 import type { Component } from '@windlass/stack/component'
 import { backupWarnings, forgottenAlerts } from '@windlass/stack/loss-warnings'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
-import { operatorVolumes, replacedSecrets } from '@windlass/target/data-warnings'
+import { replacedSecrets } from '@windlass/target/data-warnings'
 import { outdatedGuards, uncheckedVotes, unguardedVotes } from '@windlass/target/guard-warnings'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import { givenNameOf, selectorOfAdoptedService, serviceSelects } from '@windlass/target/object-traits'
@@ -64,7 +64,6 @@ export function lossWarnings(stack: Stack, warn: (text: string) => void): Precau
       ...uncheckedBalancers(rendered, restartedIds, checkedWorkloads(stack.components)),
       ...(plan.intent.kind === 'rollback' ? [] : lateMigrationWarnings({ rendered, description: stack }, restartedIds)),
       ...danglingIngresses(removed, plan.rendered.resources),
-      ...operatorVolumes(removed),
       ...outdatedGuards(plan.rendered.resources),
       ...forgottenAlerts(
         stack,

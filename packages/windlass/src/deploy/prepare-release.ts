@@ -16,7 +16,7 @@ import { sayWarnings } from '../load/wanted-stack.ts'
 import { sayLines, sayWarningLines } from '../reporters/warning-lines.ts'
 import { secretVariables } from '../target/env-files.ts'
 import { checkControllerPods } from './check-controller-pods.ts'
-import { keepClientDefaults } from './client-defaults.ts'
+import { keepClientDefaults, withDefaultsOfChangedJobs } from './client-defaults.ts'
 import { refuseCutSecrets } from './cut-secrets.ts'
 import type { DeployOptions } from './deploy-options.ts'
 import { outdatedCaches } from './outdated-pods.ts'
@@ -60,8 +60,10 @@ export async function prepareRelease(options: DeployOptions): Promise<PreparedRe
   }
   const prepared = await target.prepare(rendered, { missing, code, only: options.only, signal })
   await refuseCutSecrets(options, prepared)
-  const unused =
-    isLocal && isWholeFile ? await unusedVariables(stack, context, { records: target.records, signal }) : undefined
+  const stored = { records: target.records, signal }
+  const renewed = await withDefaultsOfChangedJobs(options.stack, { stack, prepared }, stored)
+  if (renewed) return prepareRelease({ ...options, stack: renewed })
+  const unused = isLocal && isWholeFile ? await unusedVariables(stack, context, stored) : undefined
   return {
     stack,
     prepared: withRunningSecrets(prepared, running?.rendered),
@@ -72,7 +74,7 @@ export async function prepareRelease(options: DeployOptions): Promise<PreparedRe
   }
 }
 
-async function readAndRender({ stack: described, target, flags, context }: DeployOptions) {
+async function readAndRender({ stack: described, command, target, flags, context }: DeployOptions) {
   const signal = context.interruption.drain
   const { releases } = dependsOnRunning(described)
     ? await readUsableReleases({ records: target.records, signal })
@@ -85,6 +87,7 @@ async function readAndRender({ stack: described, target, flags, context }: Deplo
     capabilities: target.capabilities,
     cluster: target,
     valueFlags: flags,
+    demandsValueChoice: command === 'deploy' || command === 'plan',
     say: (notes) => sayLines(notes, context),
     warn: (warnings) => sayWarningLines(warnings, context),
     signal,

@@ -6,7 +6,7 @@ import type { CommandContext } from '../command.ts'
 import { confirmRisk } from './confirm-risk.ts'
 
 /**
- * Warns before a release runs a job whose migrations a restore has taken back, and asks in a terminal. One of them may have been the
+ * Warns before a release runs a job whose migrations a restore has taken back, and asks whether to go on. One of them may have been the
  * reason for that restore. Throws `WINDLASS_DECLINED`.
  */
 export function confirmRepeatedMigrations(yes: boolean, context: CommandContext): Precaution {

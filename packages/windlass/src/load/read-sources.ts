@@ -30,6 +30,8 @@ interface SourceOptions {
   readonly cluster?: { readonly [Part in 'existing' | 'storedValues']?: ClusterTarget[Part] } | undefined
   /** The flags that set values of the charts. By default, each keeps the recorded ones. */
   readonly valueFlags?: SetValueFlags | undefined
+  /** Whether recorded values of `--set` need `--reuse-values` or `--reset-values`. */
+  readonly demandsValueChoice?: boolean | undefined
   /** Gets the notes that name the keys of those values. */
   readonly say?: (notes: readonly string[]) => void
   /** Gets the warnings about the values of charts. */
@@ -82,6 +84,7 @@ async function readChart(
     earlier: { secret: recording?.objects.find(isSetValuesSecret), values: recording?.values },
     present: { values: component.values, merged: await readFileValues(component, signal) },
     flags: valueFlags,
+    demandsChoice: options.demandsValueChoice,
   })
   say?.(notes)
   warn?.(warnings)

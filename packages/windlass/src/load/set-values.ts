@@ -67,6 +67,8 @@ interface ValueSources {
   /** The present `values`, and the result of merging them into the `valuesFiles`. */
   readonly present: { readonly values: unknown; readonly merged: unknown }
   readonly flags: SetValueFlags
+  /** Whether the user must say what becomes of the recorded values. Windlass cannot tell an image tag from a value for one incident. */
+  readonly demandsChoice?: boolean | undefined
 }
 
 /** The chosen values. The notes and warnings name only keys. */
@@ -81,7 +83,7 @@ const emptyRecord: SetRecord = { values: { set: [], setString: [] }, files: {} }
 /**
  * Chooses the values of `--set` for a chart, so that the latest statement of each one wins. Given values replace all recorded ones,
  * unless `reuseValues` is set. A recorded key gives way to files that have changed it. Throws `CLUSTER_SECRET_GONE` if the recorded
- * values are needed and lost.
+ * values are needed and lost, and `WINDLASS_USAGE` if a demanded choice is missing.
  */
 export function chooseSetValues(sources: ValueSources): ChosenValues {
   const { chart, earlier, present, flags } = sources
@@ -97,6 +99,7 @@ export function chooseSetValues(sources: ValueSources): ChosenValues {
     return isEditedSince(one, recorded, sources) ? 'edited' : 'kept'
   }
   const { kept = [], dropped = [], edited = [] } = Object.groupBy(former, fateOf)
+  if (sources.demandsChoice && kept.length > 0 && !flags.reuseValues) throw missingChoice(chart, kept)
   const doubtful = kept.filter((one) => !(one.key in recorded.files) && statementOf(one, present.merged) !== unset)
   const files = Object.fromEntries([
     ...Object.entries(recorded.files).filter(([key]) => kept.some((one) => one.key === key)),
@@ -158,6 +161,14 @@ function recordIn(secret: ChartObject): SetRecord | undefined {
   const decoded = (text: string) => JSON.parse(Buffer.from(text, 'base64').toString())
   if (typeof values !== 'string') return undefined
   return { values: decoded(values), files: typeof files === 'string' ? decoded(files) : {} }
+}
+
+function missingChoice(chart: string, recorded: readonly Assignment[]): CodedError {
+  const keys = [...new Set(recorded.map(({ key }) => key))].join(', ')
+  return usageError(
+    `${chart} has values from an earlier --set, which this command does not mention: ${keys}.`,
+    'Nothing was changed. Pass --reuse-values to keep them, or --reset-values to use only your files.',
+  )
 }
 
 function lostValues(chart: string): CodedError {

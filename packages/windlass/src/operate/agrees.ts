@@ -1,33 +1,28 @@
 import { type CommandContext, usageError } from '../command.ts'
 
-/** Asks the user a question, which `--yes` answers in advance. Without a terminal it throws `WINDLASS_USAGE`, or agrees. */
+/** Some CI runners provide a terminal that no one watches. */
+const answerTimeoutMs = 60_000
+
+/** Asks the user a question, which `--yes` answers in advance. Throws `WINDLASS_USAGE` if it gets no answer. */
 export async function agrees(
   question: string,
   yes: boolean,
-  { terminal }: CommandContext,
-  unattended: 'refuse' | 'agree' = 'refuse',
+  context: Pick<CommandContext, 'terminal'>,
 ): Promise<boolean> {
-  if (yes) return true
-  const answer = await terminal.ask(`${question} [y/N] `)
-  if (answer === undefined && unattended === 'agree') return true
-  if (answer === undefined) throw usageError('Cannot ask for confirmation without a terminal.', 'Pass --yes.')
-  return /^y(es)?$/i.test(answer.trim())
+  return yes || /^y(es)?$/.test(await answerTo(`${question} [y/N]`, 'Pass --yes.', context))
 }
 
-const answerTimeoutMs = 60_000
-
-/**
- * Asks a question that must not block a script, and returns the answer in lower case. Returns `undefined` with `--yes`, without a
- * terminal, and after a minute without an answer: some CI runners provide a terminal that no one watches.
- */
-export async function askOrContinue(
+/** Returns the answer in lower case. Without a terminal, or after a minute without an answer, throws `WINDLASS_USAGE` with the `hint`. */
+export async function answerTo(
   question: string,
-  yes: boolean,
+  hint: string,
   { terminal }: Pick<CommandContext, 'terminal'>,
-): Promise<string | undefined> {
-  if (yes) return undefined
+): Promise<string> {
   const deadline = AbortSignal.timeout(answerTimeoutMs)
   const answer = await terminal.ask(`${question} `, deadline)
-  if (deadline.aborted) terminal.stderr.write('No answer within a minute, so the command continues.\n')
-  return answer?.trim().toLowerCase()
+  if (answer !== undefined) return answer.trim().toLowerCase()
+  const reason = deadline.aborted
+    ? 'There was no answer within a minute'
+    : 'Cannot ask for confirmation without a terminal'
+  throw usageError(`${reason}.`, hint)
 }

@@ -101,7 +101,7 @@ export function addChangingCommands(program: Command, run: Run): void {
     .option('--no-backup', 'do not back up data that the rollback may migrate')
     .option('--keep-secrets', 'keep the present values of secrets', false)
     .option('--emergency', 'delete and recreate all workloads; nothing serves meanwhile', false)
-    .option('--yes', 'do not ask before --restore replaces data', false)
+    .option('--yes', 'do not ask for confirmation', false)
     .description('roll back to an earlier release, verified like a deploy')
     .action(run(async () => (await import('../commands/rollback.ts')).rollback))
 

@@ -19,7 +19,7 @@ export const consentOptions: Readonly<Record<Consent, readonly [flag: string, de
   'reference-mismatch': ['--accept-reference-mismatch', 'allow changes to nodes that disagree with their reference'],
   conflicts: ['--force-conflicts', 'take over objects and fields that others manage'],
   placeholders: ['--accept-placeholders', 'allow secrets that look like placeholders'],
-  'new-data': ['--accept-new-data', 'allow a database to start on other data than it had'],
+  'new-data': ['--accept-new-data', 'allow a component to start without the data that it had'],
   'migrated-data': ['--accept-migrated-data', 'roll back to a version that has failed on the migrated data'],
   'cancel-upgrade': ['--cancel-upgrade', 'cancel the prepared upgrade first'],
 }

@@ -49,7 +49,7 @@ export function choosing(command: Command): Command {
     .option('--update-images', 'replace the images of Windlass that the release keeps by those of this version', false)
     .option('--component <name>', 'change only this component; may be repeated', collect)
   return settingValues(command)
-    .option('--reuse-values', 'merge --set into the values that an earlier --set has recorded', false)
+    .option('--reuse-values', 'keep the values that an earlier --set has recorded, and merge --set into them', false)
     .option('--reset-values', 'drop the values that an earlier --set has recorded', false)
 }
 

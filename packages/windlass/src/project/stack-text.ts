@@ -22,10 +22,7 @@ export function commentedOut(lines: Lines): Lines {
 
 /** The settings of a migration job. It runs for every edit, because no file says what its command reads. */
 export function migrationLines(migrationFiles: readonly string[] | undefined): Lines {
-  return [
-    'retries: 0 # a second attempt would repeat what the first has done',
-    ...commentedOut(setting('rerunOn', migrationFiles, 'spares it for other edits; list all that it reads')),
-  ]
+  return commentedOut(setting('rerunOn', migrationFiles, 'spares it for other edits; list all that it reads'))
 }
 
 /** The setting that replaces a web server without an outage. Two copies of one that may sign could pay twice. */

@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises'
+import { ownsVolumes } from '@windlass/target/data-warnings'
 import { generatedAnnotation, storedValuesAnnotation } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import { type Collection, listObjects, patchObject, readObject, requestDeletion } from '../../api/live/collection.ts'
@@ -51,7 +52,7 @@ export async function removeResource(
     return []
   }
   const keepsData = volumes === 'keep'
-  if (keepsData && (await mustStay(scope, { served, name, signal }))) {
+  if (keepsData && (await mustStay(scope, { id, served, name, signal }))) {
     await releaseObject(scope, { served, name, signal })
     return [`${kind} ${name} is kept with the data, until \`down --volumes\``]
   }
@@ -81,13 +82,17 @@ export async function removeResource(
   return held
 }
 
-/** What must outlive its files: by the mark of a chart, as a generated Secret, or with values that others have set. */
-async function mustStay(scope: NamespaceScope, { served, name, signal }: ObjectRequest): Promise<boolean> {
+/** What must outlive its files: by the mark of a chart, as a generated Secret, as the owner of volumes, or with values that others have set. */
+async function mustStay(
+  scope: NamespaceScope,
+  { id, served, name, signal }: ObjectRequest & { readonly id: string },
+): Promise<boolean> {
   const path = objectPath(served, scope.namespace, name)
   const live = await readObject({ connection: scope.connection, path, signal })
   if (live?.metadata.labels?.[stackLabel] !== scope.stack) return false
   const { annotations = {} } = live.metadata
   if (annotations['helm.sh/resource-policy'] === 'keep' || annotations[generatedAnnotation] === 'true') return true
+  if (ownsVolumes({ id, body: live })) return true
   if (served.kind === 'ConfigMap') return hasUnappliedKeys(live)
   return served.kind === 'Secret' && hasValuesOfOthers(live)
 }

@@ -52,13 +52,13 @@ export async function findMissingData(home: Home, replica: DesiredReplica): Prom
       'DataLost',
       `It wrote to ${newer} after its project was moved. It starts once you have moved those files to ${launch.dataDirectory}.`,
     )
-  // The data directory of a replica with backups has a refusal of its own, which ends when the user creates it.
+  // The data directory of a replica with backups has a refusal of its own, which ends when it exists again.
   const vanished = await lostDataOf(home, replica)
   const lost = vanished.filter((place) => !care.isBackedUp || place !== launch.dataDirectory)
   if (lost.length === 0 && vanished.length > 0) await recordEmptyStart(home, replica)
   if (lost.length === 0) return undefined
   const remedy =
-    'It starts once the disk is mounted or the data is back; `windlass deploy` starts it without that data.'
+    'It starts once the disk is mounted or the data is back; `windlass deploy --accept-new-data` starts it empty.'
   return obstacle('DataLost', `Its data in ${lost.join(', ')} has vanished. ${remedy}`)
 }
 

@@ -28,7 +28,7 @@ test('a container with backups does not start once its volume is gone', async ()
   recordVolumeMade(launch.dataDirectory)
   expect(await findingWith('echo windlass-db-0-ab')).toMatchObject({
     reason: 'DataLost',
-    detail: expect.stringContaining('`docker volume create windlass-db-0-a`'),
+    detail: expect.stringContaining('`windlass deploy --accept-new-data`'),
   })
   expect(await findingWith('echo other; echo windlass-db-0-a')).toBeUndefined()
   expect(await findingWith('exit 1')).toBeUndefined()

@@ -118,10 +118,11 @@ export function remarksOn(left: ReadonlyMap<string, readonly string[]> | undefin
   return left ? { paragraph: `${[...left.values()].flat().join('. ')}.` } : {}
 }
 
-/** Ends a rollback that has restored everything except the workloads that the safety rules have refused. */
+/** Ends a rollback or a start that has done everything except for the workloads that the safety rules have refused. */
 async function partlyRefused(run: ReleaseRun): Promise<Ending<ReleaseEnd>> {
   const { plan } = run
-  const paragraph = `The other components were rolled back, but ${refusalsInWords(plan)}`
+  const done = plan.intent.kind === 'rollback' ? 'were rolled back' : 'have started, unless they need this one'
+  const paragraph = `The other components ${done}, but ${refusalsInWords(plan)}`
   const release = await finishRelease(run, { ...run.release, status: 'failed', paragraph })
   return { result: { state: 'failed', release, remarks: [paragraph] }, entry: release, fault: paragraph }
 }

@@ -88,7 +88,7 @@ export async function recordFailure(run: FailedRelease, end: FailureEnd): Promis
     input,
     aftermath,
   })
-  const remarks = [summary, ...settled, ...migrationRemarks(run.facts.own)]
+  const remarks = [summary, ...settled, ...skippedJobRemarks(end, stays), ...migrationRemarks(run.facts.own)]
   const stored = withUnverified([...remarks, ...stays.map(({ what }) => what)].join('\n'), unverified)
   const entry = await finishRelease(run, { ...end.release, status: end.status, paragraph: stored })
   const rollback = { destination: release, current: run.current }
@@ -98,6 +98,15 @@ export async function recordFailure(run: FailedRelease, end: FailureEnd): Promis
   const left = (decided.decision.reason === undefined ? undefined : leftForWorkflows(run)) ?? leftBy[aftermath.kind]
   const backups = aftermath.kind === 'migrating' ? await backupsOfMigrations(run) : []
   return { result, entry, left, stays: [...stays, ...backups], unverified, testRequests: end.testRequests }
+}
+
+/** Names the jobs that an automatic rollback has not run, unless the result already says that their changes stay. */
+function skippedJobRemarks({ status, release }: FailureEnd, stays: Verdict['stays']): readonly string[] {
+  const operations = status === 'rolled-back' ? (release.rollback?.operations ?? []) : []
+  const skipped = operations
+    .filter((one) => one.kind === 'apply' && one.hasRun && !stays.some(({ component }) => component === one.component))
+    .map(({ component }) => component)
+  return skipped.length === 0 ? [] : [`The rollback did not run these jobs again: ${[...new Set(skipped)].join(', ')}.`]
 }
 
 const lookMs = 2_000

@@ -14,12 +14,14 @@ import {
   unfinishedReleases,
 } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
+import { findEmptyStarts } from '../../safety/data/empty-starts.ts'
 import { readSituation } from '../../safety/read-situation.ts'
 import type { ReleaseFacts } from '../../safety/release/release-facts.ts'
-import type { Situation } from '../../safety/situation.ts'
+import type { EmptyStart, Situation } from '../../safety/situation.ts'
 import { unnamedStarts } from '../../safety/unnamed-starts.ts'
 import type { TargetContext } from '../../store/target-context.ts'
 import { recoverRelease } from './fallback-release.ts'
+import { findFinishedJobs } from './finished-runs.ts'
 import { findOutputJobs } from './output-jobs.ts'
 import { planJobs } from './plan-jobs.ts'
 import type { ReleaseIntent, WantedRelease } from './release-context.ts'
@@ -59,20 +61,24 @@ export async function gatherFacts(
 
   const rollback = { destination: wanted, current: describedNow(wanted, releases) }
   const plannedJobs = await planJobs(context, rollback, { ...options, ...drafting, releases, observation })
-  const outputFacts = { target, signal, rendered, releases, observation, keepsOutputs, revertedJobs }
-  const outputJobs =
-    intent.kind === 'rollback' ? [] : await findOutputJobs({ ...outputFacts, forced: plannedJobs.jobs.rerunJobs })
+  const isRollback = intent.kind === 'rollback'
+  const runFacts = { wanted, releases, observation, forced: plannedJobs.jobs.rerunJobs }
+  const finishedJobs = isRollback ? new Set<string>() : await findFinishedJobs(context, runFacts)
+  const outputFacts = { ...runFacts, target, signal, rendered, finishedJobs, keepsOutputs, revertedJobs }
+  const outputJobs = isRollback ? [] : await findOutputJobs(outputFacts)
   const adopted = new Set([
     ...adoptedResources(releases, observation),
     ...(await adoptedSince(context, releases, wanted)),
   ])
 
+  const emptyStarts = findEmptyStarts(asSeen, wanted)
+  const isExempt = isRollback || dueUpgrade !== undefined
   const chains = once(() => observeChains({ target, clock, signal, rendered, observation }))
   // Chains may already follow the rules of a later, unfinished release instead of those of the current one.
   const restorable = running && (await restorableRelease({ current: running, releases, observation, chains }))
   const facts: Omit<ReleaseFacts, 'plan'> = {
     changeContext: context,
-    situation: { ...asSeen, observation },
+    situation: { ...asSeen, observation, emptyStarts: isExempt ? emptyStarts.map(asWarning) : emptyStarts },
     rendered,
     description,
     observation,
@@ -95,9 +101,14 @@ export async function gatherFacts(
     recovery,
     resumed,
     plannedJobs,
+    finishedJobs,
     outputJobs,
     adopted,
   }
+}
+
+function asWarning(start: EmptyStart): EmptyStart {
+  return { ...start, isHarmless: true }
 }
 
 /** Returns what the user describes now: the stack file, or else the newest release that is not a rollback. */

@@ -19,6 +19,8 @@ interface OutputFacts {
   readonly observation: Observation
   /** The ids of the jobs that must run, because what they have set up is gone. */
   readonly forced: readonly string[]
+  /** The ids of the jobs whose wanted version has finished before. */
+  readonly finishedJobs: ReadonlySet<string>
   /** Whether the user has chosen to keep the outputs of changed jobs. */
   readonly keepsOutputs: boolean
   /** The jobs that return to the version whose outputs are in use. */
@@ -57,11 +59,14 @@ async function judgeJob(resource: Resource, facts: OutputFacts): Promise<OutputJ
     desired: rendered.resources,
   })
   // A cluster may have cleaned up a completed Job.
-  const isDone = observed ? observed.readiness.state === 'ready' : expectedRelease(releases)?.status === 'deployed'
+  const isFinished = facts.finishedJobs.has(id)
+  const isDone =
+    isFinished || (observed ? observed.readiness.state === 'ready' : expectedRelease(releases)?.status === 'deployed')
   const hasCompleted = target.jobRuns ? causes !== undefined && (await hasWritten(resource, outputs, facts)) : isDone
   const hasNewOutput = outputsOf(rendered, id).some((name) => !outputs.includes(name))
   const isChanged = digestIn(previous) !== resource.digest
-  const { files = [], settings = isChanged && hasCompleted ? ['its image or its settings'] : [] } = causes ?? {}
+  const { files = [], settings = isChanged && hasCompleted && !isFinished ? ['its image or its settings'] : [] } =
+    causes ?? {}
   const canKeep = hasCompleted && !hasNewOutput && !forced.includes(id)
   const isReverted = facts.revertedJobs.includes(resource.component)
   const isKept = canKeep && (keepsOutputs || isReverted || files.length + settings.length === 0)
@@ -105,7 +110,7 @@ export function withOutputJobs(plan: Plan, jobs: readonly OutputJob[], releases:
   const replaced = jobs.filter(({ isKept, resource }) => !isKept && runs(resource)).map(replacementOf)
   return {
     ...plan,
-    keptJobs: kept.map(({ resource }) => resource.id),
+    keptJobs: [...new Set([...(plan.keptJobs ?? []), ...kept.map(({ resource }) => resource.id)])],
     replacedOutputs: replaced.length > 0 ? replaced : undefined,
     warnings: [...kept.flatMap(keptWarning), ...plan.warnings],
   }

@@ -1,5 +1,5 @@
 import type { Observation } from '@windlass/target/observation'
-import { isInGroup } from '@windlass/target/resource-id'
+import { isInGroup, isProcessSet } from '@windlass/target/resource-id'
 import type { Operation, Plan } from '../../plan/plan.ts'
 import { planRelease } from '../../plan/release/plan-release.ts'
 import { removalPhase } from '../../plan/release/plan-removal.ts'
@@ -31,7 +31,7 @@ export async function planFromState(gathered: GatheredFacts): Promise<ReleaseDra
     plan: steps.reduce(withBackupStep, plan),
     situation: facts.situation,
     rules: releaseRules(facts, wanted.intent),
-    mayRunInPart: restoresOthers,
+    mayRunInPart: (rest) => restoresOthers(rest) || startsOthers(rest, facts.observation),
     facts,
     history,
     recovered: recovery?.release,
@@ -41,7 +41,7 @@ export async function planFromState(gathered: GatheredFacts): Promise<ReleaseDra
 
 /** Pure. */
 function planOperations(gathered: GatheredFacts): Plan {
-  const { context, wanted, options, consents, running, unfinished, outputJobs, adopted } = gathered
+  const { context, wanted, options, consents, running, unfinished, finishedJobs, outputJobs, adopted } = gathered
   const { situation, observation, releases } = gathered.facts
   const { rendered, description, intent } = wanted
   const { restored = [] } = options
@@ -67,7 +67,7 @@ function planOperations(gathered: GatheredFacts): Plan {
       unproven: new Set([...restored, ...changedBy(unfinished)]),
       keptStops: keptStops(situation, rendered, consents),
       clientSwitches: findClientSwitches(situation, releases),
-      sparedJobs: sparedAmong(outputJobs),
+      sparedJobs: new Set([...finishedJobs, ...sparedAmong(outputJobs)]),
       ...jobs,
       stuckServices: [...jobs.stuckServices, ...servicesWithoutBuild(context.target, rendered, observation)],
     },
@@ -80,7 +80,12 @@ function planOperations(gathered: GatheredFacts): Plan {
       owned: consents.has('conflicts') ? 'take' : 'refuse',
     },
   })
-  return keepUnverified(withOutputJobs(planned, outputJobs, releases), recovered ?? running, observation)
+  const keptJobs = finishedJobs.size > 0 ? [...finishedJobs] : undefined
+  return keepUnverified(
+    withOutputJobs({ ...planned, keptJobs }, outputJobs, releases),
+    recovered ?? running,
+    observation,
+  )
 }
 
 /** Whether the plan is a rollback that can still restore other workloads than those that the safety rules refuse. */
@@ -90,6 +95,13 @@ function restoresOthers({ intent, rendered, operations, obstacles, refusals }: P
   const restoresOther = ({ kind, component, resource }: Operation) =>
     kind === 'apply' && (!components.includes(component) || isInGroup(resource, 'apps'))
   return intent.kind === 'rollback' && obstacles.length === refusals.length && operations.some(restoresOther)
+}
+
+/** Whether a stopped stack on one machine can start without the components that lack their data. */
+function startsOthers({ obstacles, operations }: Plan & Checked, { isAllStopped, resources }: Observation): boolean {
+  const isStopped = isAllStopped === true || resources.length === 0
+  const startsOther = operations.some(({ kind, resource }) => kind !== 'gate' && isProcessSet(resource))
+  return isStopped && startsOther && obstacles.every(({ consent }) => consent === 'new-data')
 }
 
 /**

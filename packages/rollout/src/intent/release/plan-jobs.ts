@@ -1,11 +1,9 @@
-import { defaultRetries } from '@windlass/stack/job'
 import { runsOnlyForListedFiles } from '@windlass/stack/job-triggers'
 import { storedStack } from '@windlass/stack/stored-stack'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import type { Observation } from '@windlass/target/observation'
 import type { Resource } from '@windlass/target/resource'
 import type { DraftOptions } from '../../change/intent.ts'
-import { startsProgram } from '../../plan/data/changed-data.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { latestRelease } from '../../records/history.ts'
 import { interruptedMigrations } from '../../records/interrupted-migrations.ts'
@@ -49,22 +47,10 @@ export async function planJobs(
     jobs: forcedRuns(wanted.rendered, [...overdue, ...due.map(({ job }) => job)], observation),
     warningsFor: (plan: Plan) => [
       ...warningsFor(plan),
-      ...retryWarnings(wanted, plan),
       ...interruptionWarnings(releases, observation),
       ...due.map(({ job, cause }) => `${job.component} runs again, because ${cause}.`),
     ],
   }
-}
-
-/** Warns before one machine runs a migration with the default retries, which were released and cannot change. */
-function retryWarnings(wanted: DescribedRelease, { operations }: Plan): readonly string[] {
-  const { target, components } = storedStack(wanted.description)
-  const started = new Set(operations.filter(startsProgram).map(({ resource }) => resource))
-  return migratingJobs(wanted).flatMap(({ resource: { id, component: name } }) => {
-    const { kind, retries } = components[name] ?? {}
-    if (target !== 'local' || kind !== 'job' || !started.has(id) || retries !== defaultRetries) return []
-    return `If ${name} fails, it is started ${retries} more times, and each attempt may change data again. To prevent that, set \`retries: 0\`.`
-  })
 }
 
 /** Warns that a deploy repeats a migration that a power cut has interrupted. */

@@ -12,7 +12,7 @@ import type { Failure, RolloutEvent } from '../../run/rollout-event.ts'
 import { hasData } from '../../safety/read-situation.ts'
 import type { TargetAccess } from '../../store/target-context.ts'
 
-/* A rollback must not run an old migration on newer data, but must run an old build. Both may be a job with `before`. */
+/* A rollback must not repeat an old migration or payment, but must run an old build. Only `migrates: false` tells them apart. */
 
 interface Rollback {
   readonly destination: DescribedRelease
@@ -41,12 +41,14 @@ export function rollbackJobs(rollback: Rollback, { observation, undone = [], rer
     .filter((job) => servicesAfter(rendered, job).length > 0 && isExempt(job))
   const repeated = assumedMigrations(rollback).filter(({ component }) => reruns.includes(component))
   const dueJobs = new Set([...undone, ...idsOf(builds), ...idsOf(repeated)])
-  const isScheduled = ({ component }: Resource) => storedStack(destination.description).components[component]?.schedule
-  const declared = rendered.resources
-    .filter((one) => isJobWorkload(rendered, one.id) && !isScheduled(one))
-    .filter((job) => effectiveDeclaration(job, destination, current) === true)
-  const migrations = [...migratingJobs(destination).map(({ resource }) => resource), ...declared]
-  const spared = migrations.filter((job) => !dueJobs.has(job.id) && !isExempt(job))
+  const { components } = storedStack(destination.description)
+  const ofUser = rendered.resources.filter(({ id, component }) => {
+    const { kind, schedule } = components[component] ?? {}
+    return isJobWorkload(rendered, id) && kind === 'job' && schedule === undefined
+  })
+  const spared = [...migratingJobs(destination).map(({ resource }) => resource), ...ofUser].filter(
+    (job) => !dueJobs.has(job.id) && !isExempt(job),
+  )
   return {
     dueJobs,
     sparedJobs: new Set(idsOf(spared)),

@@ -93,7 +93,9 @@ export function operationSequence(options: ChangeStep) {
       const adopts = holder?.kind === 'others' || context.adopted.has(resource.id)
       const hasRun = isFinishedJob(options)
       const isKept = context.runsOneTimeSteps && context.sparedJobs.has(resource.id)
-      const skipped = isKept ? 'keeps its outputs, and does not run again' : 'is put back without running again'
+      const hasOutputs = options.workload?.gates.some(({ kind }) => kind === 'job-outputs')
+      const kept = `${hasOutputs ? 'keeps its outputs' : 'has finished before'}, and does not run again`
+      const skipped = isKept ? kept : 'is put back without running again'
       add({
         id: `apply:${resource.id}`,
         kind: 'apply',

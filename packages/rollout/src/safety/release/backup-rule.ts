@@ -24,6 +24,7 @@ export const backupsCanRun: ReleaseRule = {
 
 /** A replica with backups does not start without its data, so a release that waits for it could only fail. */
 export const backedUpDataExists: ReleaseRule = {
+  consent: 'new-data',
   warnsInDryRun: true,
   exempts: ['rollback', 'halt'],
   async riskOf({ changeContext: { target }, plan, rendered }) {
@@ -31,7 +32,8 @@ export const backedUpDataExists: ReleaseRule = {
     if (volumes?.whyDataIsMissing === undefined) return undefined
     for (const { component, resource } of volumes.backedUp(rendered)) {
       const isChanged = plan.operations.some((one) => one.resource === resource)
-      const hint = isChanged ? await volumes.whyDataIsMissing(resource) : undefined
+      const hint =
+        isChanged && !plan.startsEmpty?.includes(resource) ? await volumes.whyDataIsMissing(resource) : undefined
       if (hint !== undefined)
         return new CodedError('ROLLOUT_DATA_MISSING', `${component} has lost its data. Nothing was changed.`, { hint })
     }

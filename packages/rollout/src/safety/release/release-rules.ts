@@ -22,7 +22,6 @@ import {
 import { imagesExist } from './image-rule.ts'
 import { lastVoteRule } from './last-vote-rule.ts'
 import { oldVersionFitsData } from './migrated-data-rule.ts'
-import { mountsStay } from './moved-mounts.ts'
 import { renameRule, sameStackRule } from './name-rules.ts'
 import { newChainHasAllForks, overwrittenVariables, signerVotesNeeded, unusedConsensus } from './own-node-rules.ts'
 import { placeholderRule } from './placeholder-rule.ts'
@@ -79,7 +78,6 @@ const targetRules: readonly ReleaseRule[] = [
   dataFitsPrograms,
   { riskOf: ({ changeContext, plan, timeoutMs }) => switchOutlasts(changeContext, plan, timeoutMs) },
   backupsCanRun,
-  mountsStay,
 ]
 
 /** Reports that the `stackRules` could not run. A refusal would block the rollback to a release of a newer Windlass. */

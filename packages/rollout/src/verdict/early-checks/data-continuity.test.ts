@@ -25,6 +25,7 @@ async function deployDatabase() {
       })
       .deploy()
   await deployNext()
+  stack.simulation.world.storage.volumeOf('data-db-0')
   const down = (volumes: 'keep' | 'delete') => removeRelease({ ...stack.context, environment: 'test', volumes })
   return { stack, identities, version, deployNext, down }
 }
@@ -57,6 +58,14 @@ test.for([
   for (const volumes of removals) await down(volumes)
   identities.set(1, { ...original, id: 'b' })
   expect(await stack.deploy()).toMatchObject({ outcome })
+})
+
+test('a database whose claim was deleted after `down` starts only with a consent', async () => {
+  const { stack, down } = await deployDatabase()
+  await down('keep')
+  stack.simulation.world.storage.claims.delete('data-db-0')
+  await expect(stack.deploy()).rejects.toMatchObject({ code: 'ROLLOUT_DATA_MISSING' })
+  expect(await stack.deploy({ consents: new Set(['new-data']) })).toMatchObject({ outcome: 'verified' })
 })
 
 test('a database that was replaced while it was stopped stays unverified until a user has checked it', async () => {

@@ -12,6 +12,8 @@ export interface CompletedRun {
   readonly operations: readonly AnyOperation[]
   /** The checks that its rules and gates have opened. */
   readonly found: readonly Unverified[]
+  /** The state before the plan, if the command has changed something. */
+  readonly before?: Observation | undefined
 }
 
 /** The present state, against which checks are judged. */
@@ -27,6 +29,12 @@ export interface CheckContext extends TargetContext {
   readonly isQuick?: boolean | undefined
 }
 
+/** What a change has done, and to which state. */
+export interface ObservedChange extends Pick<Release, 'rendered'> {
+  readonly operations: readonly AnyOperation[]
+  readonly before: Observation
+}
+
 type Found = readonly Unverified[] | undefined
 
 /** A check that is computed from the present state every time. */
@@ -36,6 +44,8 @@ export interface StateLifetime {
   find(now: CheckContext, stored: readonly Unverified[]): Found | Promise<Found>
   /** Whether an action reports this check. By default, an action reports only what its own gates have found. */
   concernsAction?(run: CompletedRun, now: CheckContext): boolean
+  /** Whether a check that was not open before a change is harm that this change has caused. */
+  isCausedBy?(check: Unverified, change: ObservedChange): boolean
   /** Whether `status` and `health` list the same fact among their problems. */
   readonly isProblem?: true
 }

@@ -1,19 +1,17 @@
 import type { Unverified, UnverifiedKind } from '@windlass/facts/gate-state'
-import { askRoutes } from '../../findings/route-results.ts'
 import { unverifiedOutsideChanges } from '../../findings/second-instances.ts'
-import { updateBaseline } from '../../gates/baseline-record.ts'
 import { unverifiedSetups } from '../../records/lost-setups.ts'
 import { readAbandonedChange } from '../../records/standing-change.ts'
-import { accept, isWithdrawn } from '../../routes/route-history.ts'
 import { recordKeyChecks, uncheckedKeys } from '../../safety/keys/unchecked-keys.ts'
 import { isJob } from '../replicas/new-replicas.ts'
 import { haveClientsRecovered } from '../requests/client-responses.ts'
-import { unverifiedRoutes } from '../requests/route-rules.ts'
+import { causedCrashes, causedLostContract } from './caused-checks.ts'
 import type { CheckContext, CheckRow, CompletedRun } from './check-row.ts'
 import { unverifiedBuilds } from './in-place-builds.ts'
 import { doubleSigningKeys } from './key-standings.ts'
 import { forgetLostContracts, lostContracts } from './lost-contracts.ts'
 import { remarkRows } from './remark-rows.ts'
+import { acceptWithdrawnRoutes, failingRoutes } from './route-checks.ts'
 import {
   areFilesSettled,
   canBackUp,
@@ -66,6 +64,7 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
     meaning: 'A replica is ready, but keeps crashing',
     next: 'repair the cause that `windlass health` shows',
     find: ({ observation }) => crashingReplicas(observation),
+    isCausedBy: causedCrashes,
     isProblem: true,
   },
   'double-vote': {
@@ -90,6 +89,7 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
     meaning: 'An output of a job is an address that [had code and has none now](#contracts)',
     next: 'clear the journal of the job, then `windlass restart JOB` and `windlass deploy`',
     find: lostContracts,
+    isCausedBy: causedLostContract,
     incidentCause: 'The chain was reset, or has restarted without its data.',
     concernsAction: (run, now) =>
       rerunsJob(run, now) || run.operations.some((one) => one.kind === 'gate' && one.gate.kind === 'chain'),
@@ -374,21 +374,6 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
 
 function rerunsJob({ operations }: CompletedRun, { release }: CheckContext): boolean {
   return operations.some(({ kind, resource }) => kind === 'restart-replica' && isJob(release.rendered, resource))
-}
-
-async function failingRoutes(now: CheckContext): Promise<readonly Unverified[] | undefined> {
-  const { run, snapshot, observation } = now
-  if (snapshot) return snapshot.routes && unverifiedRoutes(snapshot.routes)
-  // In the other stages, the gate of the ingress has just tested every route.
-  const isUntested = run === undefined || run.stage === 'action' || run.stage === 'unchanged'
-  return isUntested ? unverifiedRoutes(await askRoutes(now, observation, now.release)) : []
-}
-
-async function acceptWithdrawnRoutes(now: CheckContext, checks: readonly Unverified[]): Promise<void> {
-  const accepted = (await askRoutes(now, now.observation, now.release))
-    .filter(isWithdrawn)
-    .filter(({ backends, component }) => checks.some(({ subject }) => subject === (backends[0] ?? component)))
-  await updateBaseline(now.target.records, now.signal, (known) => accept(known, accepted))
 }
 
 async function unfinishedChange({ target, signal, run }: CheckContext): Promise<readonly Unverified[]> {

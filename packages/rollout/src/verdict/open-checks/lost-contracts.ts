@@ -8,6 +8,8 @@ import { stackSchema } from '@windlass/stack/stack'
 import { chainsOf } from '../../findings/observe-chains.ts'
 import { type KnownContract, readKnownContracts, writeKnownContracts } from '../../records/known-contracts.ts'
 import { readPublicOutputs } from '../../records/public-outputs.ts'
+import type { Release } from '../../records/release.ts'
+import type { TargetContext } from '../../store/target-context.ts'
 import type { CheckContext } from './check-row.ts'
 
 /** An address among the outputs of a job, paired with one chain that the job needs. */
@@ -46,6 +48,20 @@ export async function lostContracts(now: CheckContext, stored: readonly Unverifi
     .flatMap((output) =>
       output.code === 'absent' ? checkOf(output) : stored.filter(({ subject }) => subject === output.job),
     )
+}
+
+/** Names the jobs whose addresses had code, and of which none has any now. Nothing is lost if their outputs are replaced. */
+export async function jobsWithoutContracts(context: TargetContext, release: Release): Promise<readonly string[]> {
+  const { target, signal } = context
+  const outputs = await queryOutputs({
+    ...context,
+    release,
+    observation: await target.observe({ isQuick: true, signal }),
+  })
+  const known = await readKnownContracts({ records: target.records, signal })
+  return [...Map.groupBy(outputs, ({ job }) => job)]
+    .filter(([, own]) => own.every(({ code }) => code === 'absent') && own.some((one) => isAmong(one, known)))
+    .map(([job]) => job)
 }
 
 /** Forgets the contracts of these jobs that have no code now, because the user expects that. */

@@ -47,7 +47,13 @@ async function openStates(
 ): Promise<readonly Unverified[]> {
   const { run, isQuick } = now
   const searches = !isQuick && (run?.stage !== 'action' || row.concernsAction?.(run, now))
-  return searches || stored.length > 0 ? ((await row.find(now, stored)) ?? stored) : []
+  const open = searches || stored.length > 0 ? ((await row.find(now, stored)) ?? stored) : []
+  if (run?.before === undefined) return open
+  const change = { rendered: now.release.rendered, operations: run.operations, before: run.before }
+  const fresh = except(open, stored)
+  return open.map((check) =>
+    fresh.includes(check) && row.isCausedBy?.(check, change) ? { ...check, isHarm: true } : check,
+  )
 }
 
 async function openEvents(

@@ -5,8 +5,7 @@ export const remarkRows = {
   backup: {
     lifetime: 'remark',
     subject: 'component',
-    meaning:
-      'A backup is untested, its files changed while they were copied, or a release has moved or broken its mounts',
+    meaning: 'A backup is untested, its files changed while they were copied, or a release has broken its mounts',
     next: '`windlass drill`, or `windlass check`',
   },
   canary: {

@@ -2,6 +2,7 @@ import { mayFail } from '@windlass/errors/may-fail'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { canonicalJson } from '@windlass/target/canonical-json'
 import { clientFailuresOf } from '../../records/failed-checks.ts'
+import { withHarmsOf, withoutHarm } from '../../records/harm.ts'
 import { expectedRelease, readUsableReleases } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
 import { type Verdict, verified, withUnverifiedChecks } from '../../records/verdict-schema.ts'
@@ -44,10 +45,13 @@ export async function storeChecks(
     await writeVerdict(stored, release, updated)
 }
 
-/** Replaces the open checks in the verdict of a running release. The errors of its clients fail it only while their check is open. */
+/** Replaces the open checks in the verdict of a running release. Harm and the errors of its clients fail it only while their check is open. */
 export function withOpenChecks(verdict: Verdict, release: Release, open: readonly Unverified[]): Verdict {
-  const checks = [...verdict.unverified.filter(isRemark), ...open.filter((check) => !isRemark(check))]
-  const hasRecovered = verdict.cause?.kind === 'client-errors' && clientFailuresOf(release, checks).length === 0
+  const present = withHarmsOf(verdict.unverified, open.filter((check) => !isRemark(check)).map(withoutHarm))
+  const checks = [...verdict.unverified.filter(isRemark), ...present]
+  const hasRecovered =
+    (verdict.cause?.kind === 'client-errors' && clientFailuresOf(release, checks).length === 0) ||
+    (verdict.cause?.kind === 'harm' && !checks.some(({ isHarm }) => isHarm))
   const base = hasRecovered ? { ...verified, testRequests: verdict.testRequests, serving: verdict.serving } : verdict
   const outcome = release.status === 'deployed' && base.outcome !== 'failed' ? 'verified' : base.outcome
   return withUnverifiedChecks({ ...base, outcome, unverified: [] }, checks)

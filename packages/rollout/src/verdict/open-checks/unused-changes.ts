@@ -2,7 +2,7 @@ import type { Unverified } from '@windlass/facts/gate-state'
 import { hasDoppelganger } from '@windlass/target/condition'
 import { isPodField } from '@windlass/target/object-fields'
 import type { Observation, ObservedReplica, ObservedResource } from '@windlass/target/observation'
-import { readsSettings, requiredKeys } from '@windlass/target/pod-traits'
+import { readsSettings, readsSettingsOnlyAtStart, requiredKeys } from '@windlass/target/pod-traits'
 import type { Rendered, Resource } from '@windlass/target/resource'
 import { isKind, isPodController, kindInId, nameInId, objectName } from '@windlass/target/resource-id'
 import type { Target } from '@windlass/target/target'
@@ -196,14 +196,16 @@ function unreadSettings(
     const removed = requiredKeys(reader, operation.resource).filter(isRemoved)
     if (removed.length > 0) {
       const what = `${kind} ${name} no longer has ${removed.join(', ')}, so the next pod of ${objectName(id)} cannot start. Put that back`
-      return [{ what, command: 'windlass deploy', kind: 'missing-setting', ...about }]
+      return [{ what, command: 'windlass deploy', kind: 'missing-setting', isHarm: true, ...about }]
     }
     const pods = observation.resources.find((resource) => resource.id === id)?.replicas.filter(isOlder) ?? []
     if (pods.length === 0) return []
     const names = pods.map((pod) => pod.name)
     const what = `${kind} ${name} has changed since the start of ${names.join(', ')}`
     const command = `windlass restart ${commandNameOf({ id, component }, rendered.resources)}`
-    return [{ what, command, kind: 'unread-settings', pods: names, ...about }]
+    // A mounted file is updated in a running pod, whose program may read it again.
+    const isHarm = readsSettingsOnlyAtStart(reader, operation.resource, changedKeys(operation)) || undefined
+    return [{ what, command, kind: 'unread-settings', pods: names, isHarm, ...about }]
   })
 }
 

@@ -45,10 +45,8 @@ const rows = Object.keys(screens).flatMap((screen) =>
 )
 
 function expectedOutcome({ screen, fault, hasCheck }: (typeof rows)[number]): string {
-  if (hasCheck) return 'failed'
   // Only a check knows the right content, or a path that exists.
-  if (screen === 'a 404 at the root' || fault === 'wrong content') return 'verified'
-  return fault === '500' ? 'failed' : 'not-verified'
+  return !hasCheck && (screen === 'a 404 at the root' || fault === 'wrong content') ? 'verified' : 'failed'
 }
 
 test.each(rows)('$fault behind $screen, with a check: $hasCheck', async (row) => {

@@ -130,7 +130,7 @@ test('a route that was broken before rolls nothing back, not even through a work
 const silence: RouteReply = { kind: 'silent', detail: 'no response within 8 s' }
 
 test.each([
-  ['not-verified', 'unhealthy', answer(200)],
+  ['failed', 'unhealthy', answer(200)],
   ['verified', 'healthy', silence],
 ])('a release whose route hangs is %s and %s after %j', async (outcome, state, before) => {
   const { upgrade, health } = await behindTheIngress((version) => (version === 1 ? before : silence), {
@@ -322,12 +322,9 @@ async function beforeDroppingTls(
   return site
 }
 
-const notVerifiedTls = {
-  verdict: {
-    outcome: 'not-verified',
-    unverified: [{ what: expect.stringContaining('https://shop.test/ no longer works') }],
-  },
-}
+const lostTls = (outcome: string) => ({
+  verdict: { outcome, unverified: [{ what: expect.stringContaining('https://shop.test/ no longer works') }] },
+})
 
 test.each<[string, RouteReply, RouteReply, Partial<IngressRoute>]>([
   ['no certificate', answer(200), noCertificate, { isAdopted: true }],
@@ -336,11 +333,11 @@ test.each<[string, RouteReply, RouteReply, Partial<IngressRoute>]>([
   ['a closed port', answer(200), { kind: 'unreachable', detail: 'refused' }, {}],
   ['no listener of Caddy', answer(200), answer(200), { isLocal: true }],
 ])(
-  'a route that drops its TLS and leaves clients with %s is not verified until it is back',
+  'a route that drops its TLS and leaves clients with %s fails its release, and is an open check until it is back',
   async (_, plain, secure, route) => {
     const { upgrade, health } = await beforeDroppingTls({ plain, secure }, route)
-    expect(await upgrade('plain')).toMatchObject(notVerifiedTls)
-    expect(await upgrade('still plain')).toMatchObject(notVerifiedTls)
+    expect(await upgrade('plain')).toMatchObject(lostTls('failed'))
+    expect(await upgrade('still plain')).toMatchObject(lostTls('not-verified'))
     expect(await health()).toMatchObject({ state: 'degraded' })
     expect(await upgrade()).toMatchObject({ verdict: { outcome: 'verified' } })
     expect(await health()).toMatchObject({ state: 'healthy' })
@@ -350,7 +347,7 @@ test.each<[string, RouteReply, RouteReply, Partial<IngressRoute>]>([
 test('the loss of TLS can be accepted', async () => {
   const { upgrade, health, target, clock } = await beforeDroppingTls({ plain: answer(200), secure: noCertificate }, {})
   expect(await upgrade('plain')).toMatchObject({
-    verdict: { ...notVerifiedTls.verdict, testRequests: { failed: expect.toSatisfy((count: number) => count > 0) } },
+    verdict: { ...lostTls('failed').verdict, testRequests: { failed: expect.toSatisfy((count: number) => count > 0) } },
   })
   const { signal } = new AbortController()
   await verifyRelease({
@@ -417,7 +414,7 @@ test('every command in the advice on a lost route names the environment', async 
 })
 
 test.each([
-  [200, notVerifiedTls],
+  [200, lostTls('not-verified')],
   [404, { verdict: { outcome: 'verified' } }],
 ])(
   'a plain route that got %i with the certificate of its host is judged by that once it is gone',

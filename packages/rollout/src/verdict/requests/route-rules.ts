@@ -111,8 +111,10 @@ function faultKindOf({ route, status, state }: AskedRoute, isOfIngress: boolean)
 export function resultsOfCourse(course: RouteCourse, reach: ChangeReach): readonly CheckResult[] {
   const { name } = course.last
   const doubts = [...unverifiedOutage(course, reach), ...(unverifiedUnserved(course) ?? unverifiedUndecided(course))]
+  const result = resultOfRoute(course.last)
+  const isHarm = result.state === 'inconclusive' && hasStoppedWorking(course)
   return [
-    resultOfRoute(course.last),
+    isHarm ? { ...result, unverified: { ...result.unverified, isHarm } } : result,
     // Report a past outage without the route's name, so that the route still counts as passed.
     ...doubts.map(
       (unverified): CheckResult =>
@@ -121,6 +123,21 @@ export function resultsOfCourse(course: RouteCourse, reach: ChangeReach): readon
           : { state: 'inconclusive', name, unverified },
     ),
   ]
+}
+
+/** Whether a route worked until this change, and fails its clients now. A redirect may lead to a page that works. */
+function hasStoppedWorking(course: RouteCourse): boolean {
+  const { last, isUnsettled } = course
+  const { status = 0, state, defect } = last
+  const isRedirect = state === 'regressed' && status >= 300 && status < 400 && !defect
+  const fails = isWithdrawn(last) || (isUnsettled && isFailure(afterSuccess(last)))
+  return workedUntilChange(course) && fails && !isRedirect
+}
+
+function workedUntilChange({ before, last, isAffected }: RouteCourse): boolean {
+  // A request without its TLS has a new id, and only the files of a change can take the route of a check away.
+  if (last.hasLostRoute && (before === undefined || last.route === undefined)) return isAffected
+  return isAffected && before !== undefined && works(before) && !before.hasLostRoute
 }
 
 /** Returns the result of a single test request. */
@@ -201,11 +218,13 @@ export function deadServiceOf({ deadService, checkId, route, isBesideCheck }: As
 }
 
 /** Returns an open check for a request that the change affects, and that nothing serves. */
-function unverifiedUnserved({ last, isAffected }: RouteCourse): readonly Unverified[] | undefined {
+function unverifiedUnserved(course: RouteCourse): readonly Unverified[] | undefined {
+  const { last, isAffected } = course
   const subject = isAffected ? deadServiceOf(last) : undefined
   if (subject === undefined) return undefined
   const what = `${subject} is down, so nothing serves ${last.name}`
-  return [{ what, command: 'windlass diagnose', kind: 'unserved', subject, topic: `unserved ${subject}` }]
+  const isHarm = workedUntilChange(course) || undefined
+  return [{ what, command: 'windlass diagnose', kind: 'unserved', subject, topic: `unserved ${subject}`, isHarm }]
 }
 
 /** Returns an open check for a required request that was inconclusive. A check `skipped` for a missing secret is only a note. */

@@ -7,6 +7,8 @@ import { type SiteState, simulatedSite } from '../../../testing/simulated-site.t
 import { change } from '../../change/change.ts'
 import { verifyRelease } from '../../intent/release/verify-release.ts'
 import { startIntent, stopIntent } from '../../intent/replica-intents.ts'
+import { expectedRelease, readRecentReleases } from '../../records/history.ts'
+import { readVerdicts } from '../../records/verdicts.ts'
 import { measurementLines } from '../../routes/measurement.ts'
 
 const lineOf = (result: object) => measurementLines(Object(result).verdict.testRequests).join()
@@ -22,6 +24,15 @@ const notVerified = (what: string) => ({
   verdict: { outcome: 'not-verified', unverified: [{ what: expect.stringContaining(what) }] },
 })
 
+const harmed = (what: string) => ({
+  state: 'deployed',
+  verdict: {
+    outcome: 'failed',
+    cause: { kind: 'harm', what: expect.stringContaining(what) },
+    whyKept: expect.any(String),
+  },
+})
+
 const kept = (reason: string) => ({
   state: 'deployed',
   verdict: { outcome: 'failed', whyKept: expect.stringContaining(reason) },
@@ -31,11 +42,11 @@ test.each([
   [200, 500, 'failed', 'healthy'],
   [200, 502, 'failed', 'healthy'],
   [404, 504, 'failed', 'healthy'],
-  [200, 503, 'not-verified', 'unhealthy'],
-  [200, 404, 'not-verified', 'degraded'],
+  [200, 503, 'failed', 'unhealthy'],
+  [200, 404, 'failed', 'degraded'],
   [200, 429, 'verified', 'healthy'],
   [200, 302, 'not-verified', 'degraded'],
-  [200, 400, 'not-verified', 'degraded'],
+  [200, 400, 'failed', 'degraded'],
   [404, 401, 'verified', 'healthy'],
   [500, 500, 'verified', 'healthy'],
   [404, 404, 'verified', 'healthy'],
@@ -92,6 +103,31 @@ test.each([302, 401, 403, 404])(
   },
 )
 
+test('harm fails only the change that has caused it, and only while it lasts', async () => {
+  let status = 503
+  const { deploy, context } = await simulatedSite(({ version }) => (version > 1 ? status : 200))
+  const stored = async () => {
+    const records = { records: context.target.records, signal: context.signal }
+    const release = expectedRelease(await readRecentReleases(records))
+    return release && (await readVerdicts(records))(release)
+  }
+  const result = await deploy(2)
+  expect(result).toMatchObject(harmed('answers 503'))
+  expect(result).toMatchObject({ verdict: { next: [{ command: { name: 'rollback' } }] } })
+  expect(await deploy(2)).toMatchObject({ state: 'unchanged', verdict: { outcome: 'not-verified' } })
+  expect(await stored()).toMatchObject({ outcome: 'failed' })
+  status = 200
+  await deploy(2)
+  expect(await stored()).toMatchObject({ outcome: 'verified' })
+})
+
+test('the last release of a deploy fails for the harm of an earlier one that is still there', async () => {
+  const { deploy } = await simulatedSite(({ version }) => (version === 1 || version === 4 ? 200 : 503))
+  await deploy(2)
+  expect(await deploy(3, { intent: { kind: 'deploy', completes: 2 } })).toMatchObject(harmed('503'))
+  expect(await deploy(4, { intent: { kind: 'deploy', completes: 3 } })).toMatchObject(verified)
+})
+
 test('a server error cannot be accepted', async () => {
   const { deploy, context } = await simulatedSite(becomes(503))
   await deploy(2)
@@ -101,12 +137,12 @@ test('a server error cannot be accepted', async () => {
 test.each([[['/apii']], [[]]])('a check whose route becomes %j is open until repaired or accepted', async (paths) => {
   const options = { ...withChecks([{ get: '/api/items' }]), paths, pathsByVersion: { 1: ['/api'], 4: ['/api'] } }
   const { deploy, health, context } = await simulatedSite(() => 200, options)
-  const lost = notVerified('http://shop.test/api/items passed its check, but is no longer routed to web')
-  expect(await deploy(2)).toMatchObject(lost)
-  expect(await deploy(3)).toMatchObject(lost)
+  const lost = 'http://shop.test/api/items passed its check, but is no longer routed to web'
+  expect(await deploy(2)).toMatchObject(harmed(lost))
+  expect(await deploy(3)).toMatchObject(notVerified(lost))
   expect(await health()).toMatchObject({ state: 'degraded' })
   expect(await deploy(4)).toMatchObject(verified)
-  expect(await deploy(5)).toMatchObject(lost)
+  expect(await deploy(5)).toMatchObject(harmed(lost))
   expect(await verifyRelease({ ...context, checked: ['web'] })).toMatchObject(verified)
   expect(await deploy(6)).toMatchObject(verified)
 })
@@ -148,12 +184,12 @@ test.each([
   [302, 'a redirect to itself', undefined],
   [200, 'a truncated body', undefined],
   [200, 'a truncated body', [{ get: '/' }]],
-] as const)('%i with %s is not verified, with the checks %j', async (status, defect, checks) => {
+] as const)('%i with %s fails and stays, with the checks %j', async (status, defect, checks) => {
   const { deploy, health } = await simulatedSite(
     becomes({ kind: 'answer', status, body: '', defect }),
     withChecks(checks),
   )
-  expect(await deploy(2)).toMatchObject(notVerified(defect))
+  expect(await deploy(2)).toMatchObject(harmed(defect))
   expect(await health()).toMatchObject({ state: 'unhealthy' })
 })
 

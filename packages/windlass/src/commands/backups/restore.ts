@@ -158,11 +158,10 @@ async function heldLines({ target }: OpenedBackups, { interruption }: CommandCon
   return names ? [`These clients stay stopped until you repeat the command, or go back with --undo: ${names}.`] : []
 }
 
-/** Scripts have always undone without `--yes`, and an undo deletes nothing, so it asks only on a terminal. */
-function confirm(chosen: readonly ComponentRestore[], { undo, yes }: RestoreFlags, context: CommandContext) {
+/** An undo deletes nothing, and asks nothing. */
+async function confirm(chosen: readonly ComponentRestore[], { undo, yes }: RestoreFlags, context: CommandContext) {
   const names = chosen.map(({ backedUp }) => backedUp.component).join(', ')
-  const what = undo ? `Return to the data that ${names} had before the restore?` : `Replace the data of ${names}?`
-  return agrees(`${what} The present data is kept beside it.`, yes, context, undo ? 'agree' : 'refuse')
+  return undo || agrees(`Replace the data of ${names}? The present data is kept beside it.`, yes, context)
 }
 
 function recordOf({ restore: { previous: _, ...record } }: ComponentRestore): Restore {

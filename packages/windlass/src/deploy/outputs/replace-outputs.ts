@@ -1,28 +1,36 @@
 import { isDeepStrictEqual } from 'node:util'
+import { systemClock } from '@windlass/facts/clock'
+import { jobsWithoutContracts } from '@windlass/rollout/lost-contracts'
 import type { OutputReplacement, Plan } from '@windlass/rollout/plan'
 import type { PublicOutputs } from '@windlass/rollout/public-outputs'
+import type { Release } from '@windlass/rollout/release'
 import type { Stack } from '@windlass/stack/stack'
 import { usageError } from '../../command.ts'
-import { askOrContinue } from '../../operate/agrees.ts'
+import { answerTo } from '../../operate/agrees.ts'
 import { sayWarningLines } from '../../reporters/warning-lines.ts'
 import type { DeployOptions } from '../deploy-options.ts'
 
-/** Asks whether to replace or to keep the outputs of jobs. Without an answer they are replaced. Throws `WINDLASS_USAGE`. */
+/** Asks whether to replace or to keep the outputs of jobs. Throws `WINDLASS_USAGE`, also without an answer. */
 export async function choosesToKeep(
   replaced: readonly OutputReplacement[],
-  { flags, context }: Pick<DeployOptions, 'flags' | 'context'>,
+  release: Release | undefined,
+  { flags, target, context }: Pick<DeployOptions, 'flags' | 'target' | 'context'>,
 ): Promise<boolean> {
   if (flags.keepOutputs && replaced.length > 0)
     throw usageError(
       `Nothing was changed: the outputs of ${replaced.map(({ component }) => component).join(', ')} cannot be kept.`,
       'A job must run if its data is gone, if it has not completed, or if it has a new output. Leave out --keep-outputs.',
     )
-  const jobs = replaced.filter(({ canKeep }) => canKeep).map(({ component }) => component)
-  if (jobs.length === 0 || flags.watch) return false
-  const question = `Replace the outputs of ${jobs.join(', ')}, or keep them and deploy the rest? If they name a contract, a new, empty one replaces it. Without an answer, they are replaced in a minute. [replace/keep]`
+  const keepable = replaced.filter(({ canKeep }) => canKeep).map(({ component }) => component)
+  if (release === undefined || keepable.length === 0 || flags.watch || flags.yes) return false
+  const lost = await jobsWithoutContracts({ target, clock: systemClock, signal: context.interruption.drain }, release)
+  const jobs = keepable.filter((job) => !lost.includes(job))
+  if (jobs.length === 0) return false
+  const question = `Replace the outputs of ${jobs.join(', ')}, or keep them and deploy the rest? If they name a contract, a new, empty one replaces it. [replace/keep]`
+  const hint = `Nothing was changed. Pass --keep-outputs to keep the outputs of ${jobs.join(', ')}, or --yes to replace them.`
   for (;;) {
-    const answer = await askOrContinue(question, flags.yes ?? false, context)
-    if (answer === undefined || /^r(eplace)?$/.test(answer)) return false
+    const answer = await answerTo(question, hint, context)
+    if (/^r(eplace)?$/.test(answer)) return false
     if (/^k(eep)?$/.test(answer)) return true
   }
 }
