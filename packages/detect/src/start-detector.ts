@@ -26,6 +26,7 @@ import { keepUpToDate, Trainer } from './models/trainer.ts'
 import { openRegistry, openScoreLog } from './open-logs.ts'
 import { openStores } from './open-stores.ts'
 import { addRoutes } from './publish/add-routes.ts'
+import { AlertsToday } from './publish/alerts-today.ts'
 import { findScoredIn } from './publish/anomaly-routes.ts'
 import { readyChecks } from './publish/health-checks.ts'
 import { PredictionCache } from './publish/prediction-cache.ts'
@@ -143,6 +144,7 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
   const live = alerting.filter(({ kind }) => kind !== 'blocks')
   const judged = (live.length > 0 ? live : alerting).map(({ name }) => name)
   const sight = watches.length === 0 ? undefined : new MonitorSight(watches, judged, config)
+  const alertsToday = new AlertsToday()
   const scorer = new BatchScorer({
     anomalyThreshold: config.anomalyThreshold,
     anomalies,
@@ -157,6 +159,7 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
     async publish({ scored, alerts, isUndone }) {
       await webhooks?.withdraw(isUndone)
       const news = alerts.filter(({ replay, source }) => replay !== 'repeated' && !detector.seeder.isHistory(source))
+      alertsToday.add(news)
       await webhooks?.add(news)
       await scoreLog?.add(scored)
     },
@@ -213,7 +216,8 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
   startCounters(metrics, detector, config)
   const status = async () => {
     const checks = readyChecks({ detector, redis: redisState(), nowMs: now() })
-    const own = await streamStatus(detector, { checks, undelivered: webhooks?.undelivered ?? [], nowMs: now() })
+    const undelivered = webhooks?.undelivered ?? []
+    const own = await streamStatus(detector, { checks, undelivered, alertsToday, nowMs: now() })
     if (config.role !== 'api' || reports === undefined) return own
     // The check of the cache reports a Redis that does not answer.
     return withConsumers(own, await reports.list().catch(mayFail({ fallback: [] })), now())

@@ -28,6 +28,8 @@ export const sourceStatusSchema = z.object({
   /** `away`: the source does not answer at present; `failed`: reading ended with an error. */
   phase: z.enum(['waiting', 'reading', 'away', 'failed', 'done']),
   transactionsScored: z.int().min(0),
+  /** Alerts of the last 24 hours, but none from before the start; absent if there are none. */
+  alertsToday: z.int().min(0).optional(),
   /** Matches that raised no alert since the start, by reason; absent if there are none. */
   withheld: z.object({ budget: z.int(), repeat: z.int(), label: z.int() }).optional(),
   /** Height of the last block read. */

@@ -64,7 +64,8 @@ export function addLabelRoutes(
     const { author, ...label } = parseRequest(labelRequestSchema, request.body)
     if (label.expiresAtMs !== undefined && label.expiresAtMs <= now())
       throw badRequest(`expiresAtMs: ${label.expiresAtMs} is in the past; expected a Unix time in milliseconds`)
-    const transaction = await find(label.hash)
+    // A label can still be changed when its transaction is no longer among the scores.
+    const transaction = (await find(label.hash)) ?? labels.get(label.hash)?.transaction
     if (transaction === undefined)
       throw new CodedError('DETECT_TRANSACTION_UNKNOWN', `${label.hash} was not scored recently`, {
         hint: 'Label a transaction that is listed, or keep scores for longer with scoreLogDays.',

@@ -9,24 +9,29 @@ import {
 import type { Detector } from '../analyse/detector.ts'
 import { type Source, workOf } from '../read/sources/source.ts'
 import { sizeOf } from '../store/anomaly-store.ts'
+import type { AlertsToday } from './alerts-today.ts'
 import type { DegradableCheck } from './health-checks.ts'
 import { joinSources } from './whole-stream.ts'
 
 interface StatusFacts {
   readonly checks: readonly DegradableCheck[]
   readonly undelivered: readonly string[]
+  readonly alertsToday: AlertsToday
   readonly nowMs: number
 }
 
 /** Returns the state of the sources and of the active model, and what is wrong although the detector is ready. */
 export async function streamStatus(
   detector: Detector,
-  { checks, undelivered, nowMs }: StatusFacts,
+  { checks, undelivered, alertsToday, nowMs }: StatusFacts,
 ): Promise<StreamStatus> {
   const { model, scorer, priceNotes } = detector
   const { current } = model
   const monitors = detector.sight?.statuses
-  const sources = joinSources(detector.sources.map((source) => sourceStatus(detector, source)))
+  const sources = joinSources(detector.sources.map((source) => sourceStatus(detector, source))).map((source) => ({
+    ...source,
+    alertsToday: alertsToday.of(source.name, nowMs) || undefined,
+  }))
   const { histories } = detector
   // A file is the past, so its limits matter only if nothing else is read.
   const judging = histories.filter(

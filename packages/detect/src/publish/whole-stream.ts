@@ -107,6 +107,7 @@ export function joinSources(all: readonly SourceStatus[]): SourceStatus[] {
       lagMessages: sumOf(parts, (part) => part.lagMessages),
       rulesLagMessages: sumOf(parts, (part) => part.rulesLagMessages),
       lateMessages: sumOf(parts, (part) => part.lateMessages),
+      alertsToday: sumOf(parts, (part) => part.alertsToday),
       withheld: parts.some((part) => part.withheld !== undefined)
         ? { budget: withheld('budget'), repeat: withheld('repeat'), label: withheld('label') }
         : undefined,
