@@ -28,7 +28,7 @@ export const stackErrors = {
   ],
   STACK_QUORUM: [
     '`windlass scale` was asked to remove more nodes of a chain at once than its quorum allows (exit code 64). Nothing',
-    'was done. Scale the chain down step by step, as the hint says.',
+    'was done. The hint names the next step.',
   ],
   STACK_RECORD_INVALID: [
     'This version cannot read the stack file that is stored with a release. The running workloads are not affected.',

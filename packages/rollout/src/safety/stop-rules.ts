@@ -144,6 +144,12 @@ function quorumRisk(
   return isTask ? { ...risk, obstacle: { ...risk.obstacle, code: 'WINDLASS_QUORUM' } } : risk
 }
 
+function remedyOf({ of, mayPass }: Need, members: readonly Member[]): string {
+  if (of === 'signers') return 'Have the absent signer started or vote it out first'
+  const isAnyAbsent = mayPass || !members.every(mayServe)
+  return isAnyAbsent ? 'Bring back the absent nodes or add others first' : 'Keep more nodes running'
+}
+
 function quorumInWords(
   need: Need,
   { resource, ordinals }: PlannedStop,
@@ -154,10 +160,6 @@ function quorumInWords(
   const loss = need.of === 'power' || need.of === 'signers' ? 'would halt' : 'would lose its quorum'
   const why = `${component} ${loss}: without ${leaving.map(({ name }) => name).join(', ')}, ${need.reason}`
   const serving = members.filter((member) => mayServe(member) && !leaving.includes(member)).length
-  const remedy =
-    need.of === 'signers'
-      ? 'Have the absent signer started or vote it out first'
-      : 'Bring back the absent nodes or add others first'
   return {
     warning: `You have accepted that ${why}.`,
     obstacle: {
@@ -165,7 +167,7 @@ function quorumInWords(
       code: 'ROLLOUT_QUORUM',
       consent: 'quorum-loss',
       why,
-      hint: `${remedy}, or pass ${flagOf('quorum-loss')}.`,
+      hint: `${remedyOf(need, members)}, or pass ${flagOf('quorum-loss')}.`,
       details: { component, replicas, ordinals, serving, quorum: quorumOf(workload) },
     },
   }

@@ -126,12 +126,26 @@ describe('a new number of replicas', () => {
     )
   })
 
+  it.each([2, 3])('is refused for one of %i nodes without advising a step that is refused too', (replicas) => {
+    expect(() => scale({ kind: 'chain', replicas }, 1)).toThrow(
+      expect.objectContaining({ code: 'STACK_QUORUM', hint: expect.stringContaining('deploy --accept-quorum-loss') }),
+    )
+  })
+
+  it.each([
+    ['chain', '`windlass stop it --accept-quorum-loss`'],
+    ['service', '`windlass stop it`'],
+  ])('is never 0 for a %s, which is stopped instead', (kind, command) => {
+    expect(() => scale({ kind, image: '/srv/it.js', replicas: 3 }, 0)).toThrow(
+      expect.objectContaining({ hint: expect.stringContaining(command) }),
+    )
+  })
+
   it.each(['chain', 'service'])('sets the minimum of a %s with an autoscaler', (kind) => {
     const component = { kind, image: '/srv/it.js', replicas: 3, autoscaling }
     expect(scale(component, 5)).toMatchObject({ replicas: 5, autoscaling })
-    for (const replicas of [0, 13])
-      expect(() => scale(component, replicas)).toThrow(
-        expect.objectContaining({ code: 'STACK_AUTOSCALED', hint: expect.stringContaining('Choose 1 to 12') }),
-      )
+    expect(() => scale(component, 13)).toThrow(
+      expect.objectContaining({ code: 'STACK_AUTOSCALED', hint: expect.stringContaining('Choose 1 to 12') }),
+    )
   })
 })

@@ -47,19 +47,32 @@ export function changeStack(options: {
  * if less than a majority of a chain's nodes would remain.
  */
 function checkReplicas(name: string, component: Component, replicas: number): void {
+  if (replicas < 1) {
+    const hasQuorum = component.kind === 'chain' && component.replicas > 1
+    throw new CodedError('STACK_INVALID', `${name} cannot be scaled to ${replicas} replicas: it needs at least one.`, {
+      hint: hasQuorum
+        ? `To stop all nodes for a while, and lose their quorum, use \`windlass stop ${name} --accept-quorum-loss\`.`
+        : `To run no replica for a while, use \`windlass stop ${name}\`.`,
+    })
+  }
   if ('autoscaling' in component && component.autoscaling !== undefined) {
     const { maxReplicas } = component.autoscaling
-    if (replicas < 1 || replicas > maxReplicas) throw outOfBounds(name, replicas, maxReplicas)
+    if (replicas > maxReplicas) throw outOfBounds(name, replicas, maxReplicas)
   }
   // The release checks the quorum of a custom chain.
   if (component.kind !== 'chain' || component.facts !== undefined) return
   const quorum = quorumOf(component.replicas)
   if (replicas >= quorum) return
+  // Every step replaces the remaining nodes, so a step to a size that can spare none is refused too.
+  const hint =
+    quorumOf(quorum) < quorum
+      ? `Scale down in steps: to ${quorum} first.`
+      : `So few nodes cannot spare one. To accept that, set \`replicas: ${replicas}\` in the stack file, and run \`windlass deploy --accept-quorum-loss\`.`
   throw new CodedError(
     'STACK_QUORUM',
     `${name} would shrink from ${component.replicas} to ${replicas} nodes at once, fewer than its quorum of ${quorum}.`,
     {
-      hint: `Scale down in steps: to ${quorum} first.`,
+      hint,
       details: { component: name, replicas: component.replicas, quorum },
     },
   )

@@ -1,6 +1,5 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { extname } from 'node:path'
-import { CodedError } from '@windlass/errors/coded-error'
 import { systemClock } from '@windlass/facts/clock'
 import { refuseUnscheduledRule } from '@windlass/rollout/unscheduled-rule'
 import type { StackChange } from '@windlass/stack/change'
@@ -31,7 +30,9 @@ interface SetOptions extends DeployFlags, RunningFlags {
 }
 
 /** A command that translates its arguments into changes of one component. */
-type SetCommand<Arguments> = Execute<Omit<SetOptions, 'changes'> & { readonly component: string } & Arguments>
+type SetCommand<Arguments> = Execute<
+  Omit<SetOptions, 'changes' | 'component'> & { readonly component: string } & Arguments
+>
 
 export const setImage: SetCommand<{ readonly image: string }> = ({ component, image, ...flags }, context) =>
   set({ changes: [{ kind: 'image', component, image }], ...flags }, context)
@@ -40,13 +41,7 @@ export const setImage: SetCommand<{ readonly image: string }> = ({ component, im
 const ofScaling = { acceptPlaceholders: true }
 
 export const setReplicas: SetCommand<{ readonly count: number }> = ({ component, count, ...flags }, context) =>
-  set({ changes: [{ kind: 'replicas', component, replicas: count }], ...flags, ...ofScaling }, context).catch(
-    (error: unknown) => {
-      if (count > 0 || !(error instanceof CodedError) || !error.code.startsWith('STACK_')) throw error
-      const hint = `To run no replica for a while, use \`windlass stop ${component}\`.`
-      throw new CodedError(error.code, error.message, { hint, details: error.details })
-    },
-  )
+  set({ changes: [{ kind: 'replicas', component, replicas: count }], ...flags, ...ofScaling }, context)
 
 /** Sets each `key=value`. */
 export const setConfig: SetCommand<{ readonly 'key=value': readonly string[] }> = (options, context) => {
