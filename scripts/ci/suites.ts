@@ -81,7 +81,7 @@ export const suites: readonly Suite[] = [
     minutes: 1,
     sources: ['packages/dashboard'],
     project: 'browser',
-    tests: ['packages/dashboard/src/page', 'test/cli/dashboard'],
+    tests: ['packages/dashboard/src/page', 'packages/dashboard/src/page-claims', 'test/cli/dashboard'],
   },
   {
     name: 'changes',

@@ -22,6 +22,9 @@ import { type Overrides, Place } from '../support/harness/place.ts'
 import type { RunningCommand } from '../support/harness/running-command.ts'
 
 const key = 'a key of the detector'
+const maxRunMs = 400_000
+
+const serves = (release: number) => new RegExp(`^Healthy\\. Release ${release} (is verified, and )?serves\\.`)
 
 describe.skipIf(!existsSync(browserPath))('the web page of a running stack', () => {
   let place: Place
@@ -31,7 +34,7 @@ describe.skipIf(!existsSync(browserPath))('the web page of a running stack', () 
   beforeAll(async () => {
     place = await Place.make()
     place.write('key', `${key}\n`)
-    const up = place.start(['up', writeStack()], { maxRunMs: 280_000 })
+    const up = place.start(['up', writeStack()], { maxRunMs })
     browser = await openBrowser()
     await browser.page.goto(addressIn(await up.line(/^dashboard: http/)))
     await up.line(/^Release 1 is verified/)
@@ -46,7 +49,7 @@ describe.skipIf(!existsSync(browserPath))('the web page of a running stack', () 
   const writeStack = (changes: Overrides = {}) => {
     const detector = {
       secrets: { operator: { from: 'file', path: 'key' } },
-      apiKeys: [{ name: 'operator', role: 'labeller', secret: 'operator' }],
+      apiKeys: [{ name: 'operator', role: 'admin', secret: 'operator' }],
     }
     return place.writeStack({ components: [{ detector }, changes] })
   }
@@ -60,9 +63,22 @@ describe.skipIf(!existsSync(browserPath))('the web page of a running stack', () 
   }
   const go = (view: string) => browser.page.getByRole('navigation', { name: 'Views' }).getByText(view).click()
 
+  const result = (tone: string, hasText: RegExp) => browser.page.locator(`.task.${tone}`, { hasText }).waitFor()
+  const askDetector = async (method: string, path: string) => {
+    const headers = { authorization: `Bearer ${key}` }
+    return (await fetch(`http://127.0.0.1:${place.ports.api}/api/v1/${path}`, { method, headers })).json()
+  }
+  const openDashboard = async () => {
+    dashboard = place.start(['dashboard', '--file', 'stack.yaml', '--key-file', 'key', '--allow-changes'], { maxRunMs })
+    await browser.page.goto(addressIn(await dashboard.line(/^Open http/)))
+  }
+
   test('shows a deploy that succeeds', async () => {
-    await shows(/^Release 1 (is verified, and )?serves\./)
+    await shows(serves(1))
     await shows(/All 3 nodes agree, at height \d+/)
+    const checked = await browser.page.locator('details', { hasText: 'What was checked' }).textContent()
+    expect(checked).toContain('replicas 5 of 5 are ready')
+    expect(checked).not.toMatch(/namespace|pods/)
   })
 
   test('shows that a killed node was started again', async () => {
@@ -71,8 +87,8 @@ describe.skipIf(!existsSync(browserPath))('the web page of a running stack', () 
     process.kill(pid, 'SIGKILL')
     const restarts = browser.page.locator('tr.replica', { hasText: 'node-1' }).locator('td').nth(1)
     await expect.poll(() => restarts.textContent()).toBe('1')
-    await shows(/Started again .*: before, it .*SIGKILL/)
-    await shows(/^Release 1 (is verified, and )?serves\./)
+    await shows(/Its previous run was killed by SIGKILL/)
+    await shows(serves(1))
   })
 
   test('shows the log of a replica', async () => {
@@ -87,24 +103,42 @@ describe.skipIf(!existsSync(browserPath))('the web page of a running stack', () 
   test('says how to read the alerts of a detector that requires a key', async () => {
     await go('Detector')
     await shows(/windlass dashboard --key-file FILE/)
-    const words = ['dashboard', '--file', 'stack.yaml', '--key-file', 'key', '--allow-changes']
-    dashboard = place.start(words, { maxRunMs: 280_000 })
-    await browser.page.goto(addressIn(await dashboard.line(/^Open http/)))
+    await openDashboard()
   })
 
   test('lists a simulated attack, and stores that it was confirmed', async () => {
-    await sendDust(place)
+    await sendDust(place, 9)
     await go('Detector')
     await browser.page
       .getByRole('link', { name: /sent tiny amounts/ })
       .first()
       .click()
     await shows('The sender')
+    await browser.page.getByLabel('Why').fill('seen before')
     await press('Confirm: an attack')
-    await browser.page.getByRole('button', { name: 'Confirm', pressed: true }).waitFor()
-    const headers = { authorization: `Bearer ${key}` }
-    const labels = async () => (await fetch(`http://127.0.0.1:${place.ports.api}/api/v1/labels`, { headers })).json()
-    await expect.poll(labels).toMatchObject({ labels: [{ label: 'attack' }] })
+    await shows(/Confirmed as an attack.*Note: seen before/s)
+  })
+
+  test('keeps the note at a second confirmation, and saves a new one with Enter', async () => {
+    const { page } = browser
+    await page.reload()
+    await Promise.all([page.waitForResponse(/ask\/label/), press('Confirm: an attack')])
+    expect(await askDetector('GET', 'labels')).toMatchObject({ labels: [{ label: 'attack', note: 'seen before' }] })
+    await page.getByLabel('Why').fill('seen twice')
+    await page.keyboard.press('Enter')
+    await shows('Note: seen twice')
+  })
+
+  test('lists a confirmed alert that the detector has dropped, and counts it', async () => {
+    const hasCount = { sources: expect.arrayContaining([expect.objectContaining({ alertsToday: expect.any(Number) })]) }
+    await askDetector('DELETE', 'anomalies')
+    expect(await askDetector('GET', 'stream/status')).toMatchObject(hasCount)
+    await browser.page.getByLabel('Why').fill('seen again')
+    await press('Save the note')
+    await shows('Note: seen again')
+    await go('Detector')
+    await browser.page.getByLabel('judged', { exact: true }).check()
+    await shows(/sent tiny amounts.*Note: seen again/s)
   })
 
   test('deploys, and shows the cause, the evidence and the way back when that fails', async () => {
@@ -118,7 +152,7 @@ describe.skipIf(!existsSync(browserPath))('the web page of a running stack', () 
     await shows('Release 1 still serves.')
     await browser.page.getByText('The evidence').click()
     await browser.page.getByText('traffic: traffic-0.log').click()
-    await shows(/^no such device/)
+    await browser.page.locator('details[open]', { hasText: 'no such device' }).waitFor()
   })
 
   test('names the file that failed, not the one that the page was started with', async () => {
@@ -170,7 +204,7 @@ describe.skipIf(!existsSync(browserPath))('the web page of a running stack', () 
     await browser.page.getByLabel('Replicas of traffic').fill('2')
     await shows(`windlass --home ${place.home} scale traffic 2`)
     await start('Scale')
-    await shows(/^Release 4 (is verified, and )?serves\./)
+    await shows(serves(4))
   })
 
   test('stops and starts a component, and merges the logs', async () => {
@@ -179,7 +213,7 @@ describe.skipIf(!existsSync(browserPath))('the web page of a running stack', () 
     await shows('traffic is stopped; the rest runs.')
     await press(/^Start traffic$/)
     await start('Start')
-    await shows(/^Release 4 (is verified, and )?serves\./)
+    await shows(serves(4))
     await press('Log of all components')
     await shows(/node-0 .*traffic-1 /s)
     await browser.page.keyboard.press('Escape')
@@ -190,21 +224,70 @@ describe.skipIf(!existsSync(browserPath))('the web page of a running stack', () 
     await press('Roll back to 1')
     await start('Roll back')
     await go('Overview')
-    await shows(/^Release 5 (is verified, and )?serves\./)
+    await shows(serves(5))
   })
 
   test.each([
     ['Verify', /Release 5 is (otherwise )?verified/],
     ['Diagnose', /problems? found/],
-  ])('%s shows its result', async (action, result) => {
+  ])('%s shows its result', async (action, text) => {
     await press(action)
     await start(action)
-    await browser.page.getByRole('region', { name: 'Last action' }).getByText(result).waitFor()
+    await browser.page.getByRole('region', { name: 'Last action' }).getByText(text).waitFor()
   })
 
-  test('is served until Ctrl-C', async () => {
+  test('offers no scaling to 0, and names the command for a risk that it cannot accept', async () => {
+    await press('Scale node')
+    await browser.page.getByLabel('Replicas of node').fill('0')
+    await shows('To run no replica, close this and choose Stop.')
+    await browser.page.getByLabel('Replicas of node').fill('2')
+    await shows('Keep more nodes running')
+    await shows(`windlass --home ${place.home} scale node 2 --file stack.yaml --accept-quorum-loss`)
+    await browser.page.keyboard.press('Escape')
+  })
+
+  test('lists the alerts of the second replica of a detector while the first is stopped', async () => {
+    await place.done(['scale', 'detector', '2'])
+    await place.done(['stop', 'detector-0'])
+    await shows('Not all alerts could be read. detector-0 is stopped.')
+    await sendDust(place, 8)
+    await go('Detector')
+    await shows(new RegExp(`${walletOf(place, 8).account.address.slice(0, 6)}\\S+ sent tiny amounts`, 'i'))
+  })
+
+  test('keeps a stopped node in view, and does not deny a block that no node can be asked for', async () => {
+    await place.done(['stop', 'node-1'])
+    await go('Chain')
+    await shows('node-1 is stopped; 2 of 3 nodes answer.')
+    await browser.page.getByRole('row', { name: 'node-1 stopped' }).waitFor()
+    await place.done(['stop', 'node', '--accept-quorum-loss'])
+    await search('1')
+    await shows('No node could be asked. node-0 is stopped.')
+  })
+
+  test('does not show the problems that a diagnosis has found in green', async () => {
+    await go('Overview')
+    await shows(/^(Degraded|Unhealthy)\./)
+    await press('Diagnose')
+    await start('Diagnose')
+    await browser.page.locator('.task:is(.warn, .bad)', { hasText: /\d problems? found/ }).waitFor()
+  })
+
+  test('is served until Ctrl-C, and says what that interrupts', async () => {
+    await press(/^Start node$/)
+    await start('Start')
+    await result('busy', /start node/)
+    await browser.page.getByRole('dialog').waitFor({ state: 'detached' })
     dashboard.signal('SIGINT')
-    expect(await dashboard.ended).toMatchObject({ exitCode: 0 })
+    const stderr = expect.stringContaining('interrupting `start node`, which the page has started')
+    expect(await dashboard.ended).toMatchObject({ exitCode: 0, stderr })
+  })
+
+  test('says that a stack is stopped after `down`, and how it starts again', async () => {
+    await place.done(['down', '--yes'])
+    await openDashboard()
+    await shows('Stopped. Nothing runs, and the data is kept.')
+    await shows(`windlass --home ${place.home} up --file stack.yaml`)
   })
 })
 
@@ -256,8 +339,8 @@ async function useContracts(place: Place) {
 }
 
 /** Pays almost nothing to several new addresses, as attackers do who want to see which of them belong together. */
-async function sendDust(place: Place): Promise<void> {
-  const wallet = walletOf(place, 9)
+async function sendDust(place: Place, account: number): Promise<void> {
+  const wallet = walletOf(place, account)
   const chain = await chainOf(place)
   const first = await place.node(0).getTransactionCount({ address: wallet.account.address, blockTag: 'pending' })
   for (let nonce = first; nonce < first + 6; nonce++) {

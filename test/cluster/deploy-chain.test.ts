@@ -99,7 +99,7 @@ describe('a chain on a cluster', () => {
   })
 
   test.skipIf(!existsSync(browserPath))(
-    'shows on the web page what runs, and why the last release failed',
+    'shows on the web page what runs, why the last release failed, and what it cannot ask',
     async () => {
       const dashboard = place.start(['dashboard'])
       await using browser = await openBrowser()
@@ -110,6 +110,18 @@ describe('a chain on a cluster', () => {
       await shows(/its image is not in the registry/)
       await browser.page.getByText('The evidence').click()
       await shows('node: pods.yaml')
+
+      const go = (view: string) => browser.page.evaluate(`location.hash = '#/${view}'`)
+      await place.ends(0, 'stop', 'xai-blockchain-node-2')
+      await go('chain/999999999')
+      await shows(/not all could be asked\. \S*node-2 is stopped\./)
+      await shows(/node-2 is stopped; 2 of 3 nodes answer\./)
+      await browser.page.getByRole('row', { name: /node-2 stopped/ }).waitFor()
+      await go('overview')
+      await browser.page.locator('.headline.warn h1', { hasText: /^.(Healthy|Degraded)\. / }).waitFor()
+      await place.ends(0, 'start', 'node')
+      await go('chain/999999998')
+      await shows('No node knows 999999998.')
     },
   )
 

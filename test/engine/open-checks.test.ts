@@ -38,7 +38,8 @@ async function expectEverywhere(
   const health = await healthOf({ ...context, readChecks: openChecksIn })
   expect(kindsOf(health.unverified), 'health').toEqual(kinds)
   const log = { read: simulation.releases } as unknown as ReleaseLog
-  const page = await readOverview({ ...context, log, allowsChanges: false, described: undefined, show: undefined })
+  const shown = { allowsChanges: false, described: undefined, show: undefined, words: (words: string) => words }
+  const page = await readOverview({ ...context, ...shown, log })
   expect(page.hasOpenChecks ?? false, 'the page').toBe(open.some(isRisk))
   expect(kindsOf((await stack.run(command))?.unverified), command).toEqual(kinds)
   const { releases = [], verdict } = await takeSnapshot({ ...context, depth: 'replicas' })

@@ -10,7 +10,7 @@ const hash = z.string().regex(/^0x[0-9a-f]{64}$/i)
 /** A change of the release, or a look at it, as the command of the same name makes it. */
 const actionSchema = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('rollback'), release: releaseNumber }),
-  z.strictObject({ kind: z.literal('scale'), component: z.string(), replicas: z.int().min(0).max(1_000) }),
+  z.strictObject({ kind: z.literal('scale'), component: z.string(), replicas: z.int().min(1).max(1_000) }),
   z.strictObject({ kind: z.enum(['restart', 'stop', 'start']), name: z.string() }),
   /** Deploys the stack file that the page was started with. */
   z.strictObject({ kind: z.literal('deploy') }),
@@ -58,6 +58,7 @@ export const questionSchemas = {
     hash,
     label: z.enum(['attack', 'benign']),
     note: z.string().max(1_000).optional(),
+    expiresAtMs: z.int().optional(),
   }),
 } as const
 
@@ -99,7 +100,8 @@ export interface ChainAccess {
 }
 
 export type Found =
-  | { readonly kind: 'nothing'; readonly reason: string }
+  /** `nothing`: every node has denied it. `unknown`: not all could be asked. `invalid`: the text names nothing. */
+  | { readonly kind: 'nothing' | 'unknown' | 'invalid'; readonly reason: string }
   | { readonly kind: 'block'; readonly component: string; readonly block: BlockDetail }
   | { readonly kind: 'transaction'; readonly component: string; readonly transaction: TransactionDetail }
   | { readonly kind: 'address'; readonly component: string; readonly address: AddressDetail }

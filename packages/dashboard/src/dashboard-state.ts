@@ -33,6 +33,10 @@ export interface Overview {
   readonly stack?: { readonly name: string; readonly environment: string } | undefined
   /** Number of the release. */
   readonly release?: number | undefined
+  /** Whether a user has stopped everything, with `down` or `stop`. */
+  readonly isStopped?: true | undefined
+  /** The command that starts the stack, if no release runs. */
+  readonly startCommand?: string | undefined
   /** Whether a release was being made when this was read. */
   readonly isChanging?: boolean | undefined
   /** A deploy that is building, is between its releases, or has ended in a build. `summary` is a clause. */
@@ -77,6 +81,7 @@ export interface Traffic {
 export interface Reason {
   readonly state: 'degraded' | 'unhealthy' | 'unknown'
   readonly component?: string | undefined
+  readonly replica?: string | undefined
   /** The problem without its log lines, which the row of the replica shows. */
   readonly reason: string
   /** Whether it only says that the last release has failed. */
@@ -220,8 +225,12 @@ export interface Chain {
   readonly blocks: readonly BlockSummary[]
 }
 
+/** Why a replica that the release should have does not run. */
+export type Absence = 'stopped' | 'missing'
+
 export interface ChainNode {
   readonly name: string
+  readonly absence?: Absence | undefined
   /** Why nothing else is known of it. */
   readonly silence?: string | undefined
   readonly height?: number
@@ -242,19 +251,28 @@ export interface ScoringRate {
 
 export interface DetectorState extends Pick<StreamStatus, 'model' | 'transactionsScored' | 'limits'> {
   readonly component: string
-  /** Why it could not be asked; the rest is from before, or empty. */
-  readonly silence?: string
+  /** Names the replicas that could not be asked, and why. What is shown of them is from before. */
+  readonly silence?: string | undefined
   readonly sources: readonly SourceStatus[]
   /** The rates of scoring, the latest last. */
   readonly rates: readonly ScoringRate[]
   readonly alertsPerDay: number
-  /** Listed alerts that were raised in the last 24 hours. */
+  /** At least this many alerts were raised in the last 24 hours. A detector that restarts forgets some. */
   readonly alertsToday: number
   readonly totalAlerts: number
-  /** The latest first. */
+  /** The alerts of all replicas, the latest first. Those with a label stay. */
   readonly alerts: readonly ShownAlert[]
   /** Why the alerts could not be read. */
   readonly alertsProblem?: string | undefined
+}
+
+/** What a person has said about an alert. */
+export interface AlertLabel {
+  readonly label: 'attack' | 'benign'
+  readonly labelledAtMs: number
+  readonly note?: string | undefined
+  readonly author?: string | undefined
+  readonly expiresAtMs?: number | undefined
 }
 
 export interface ShownAlert {
@@ -269,7 +287,7 @@ export interface ShownAlert {
   /** Decimal digits. */
   readonly valueWei: string
   readonly atMs: number
-  readonly label?: 'attack' | 'benign' | undefined
+  readonly label?: AlertLabel | undefined
   readonly addresses?: readonly { readonly address: string; readonly role: string }[] | undefined
   readonly nextStep?: string | undefined
   /** Whether `hash` is that of a block, because no transaction is the known cause. */
@@ -326,6 +344,14 @@ export interface Task {
   /** The action in words: `roll back to release 3` */
   readonly what: string
   readonly startedAtMs: number
-  /** The outcome of an action that has ended, with the output of the command. */
-  readonly outcome?: { readonly isGood: boolean; readonly lines: readonly string[] }
+  /** The outcome of an action that has ended. */
+  readonly outcome?: {
+    readonly endedAtMs: number
+    /** `warn`: the command has worked, but has found a problem or has left something unverified. */
+    readonly news: 'good' | 'warn' | 'bad'
+    /** The output of the command. Its first line is the summary. */
+    readonly lines: readonly string[]
+    /** Whether the other lines say what to do. Those of a change only repeat its release, with its log. */
+    readonly isAdvice?: boolean
+  }
 }

@@ -230,7 +230,11 @@ test('opens with the services and their links, one row each, and has buttons onl
 test('counts the open alerts, each of which has a view of its own', async () => {
   const { page } = browser
   await withPage(simulatedSource(typical), async () => {
-    await page.locator('.headline.warn h1', { hasText: /Release 8 serves\. \d alerts are open\./ }).waitFor()
+    await page
+      .locator('.headline.warn h1', {
+        hasText: /Healthy\. Release 8 serves\. 5 alerts are open, 2 of them high or critical\./,
+      })
+      .waitFor()
     await page.locator('.alerts a').first().click()
     await page.getByRole('button', { name: 'Confirm: an attack' }).waitFor()
     expect([await page.locator('h1').textContent(), await barriers('all')]).toEqual(['Alert', []])
@@ -256,7 +260,7 @@ test('leaves a number alone that is half typed, and starts nothing until it is v
     replicas = 777
     await page.locator('tr.component', { hasText: 'node' }).getByText('of 777').waitFor()
     expect(await field.inputValue()).toBe('')
-    await page.getByText('Enter a whole number from 0 to 1,000.').waitFor()
+    await page.getByText('Enter a whole number from 1 to 1,000.').waitFor()
     expect(await start.count()).toBe(0)
     await field.fill('2')
     await expect.poll(() => start.isEnabled()).toBe(true)

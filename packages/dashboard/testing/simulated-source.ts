@@ -293,7 +293,7 @@ function alert(index: number): ShownAlert {
     to: hashOf(`receiver ${index}`, 40),
     valueWei: '10000000000000',
     atMs: startMs - index * 61_000,
-    ...(index === 1 && { label: 'attack' }),
+    ...(index === 1 && { label: { label: 'attack', labelledAtMs: startMs, note: 'The key has leaked.' } }),
   }
 }
 

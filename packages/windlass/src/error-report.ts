@@ -49,6 +49,13 @@ function causes(description: ErrorDescription): string[] {
 const releaseCommand =
   /`(windlass (?:deploy|rollback|restore|resync|restart|stop|start|down|status|health|verify|logs|diagnose|history)\b[^`]*)`/g
 
+/** Gives the commands that an error advises the options that select the release, unless they select one themselves. */
+export function aboutRelease(text: string, windlass: (command: string) => string): string {
+  return text.replaceAll(releaseCommand, (whole, command: string) =>
+    /--env|--file|FILE|\.ya?ml/.test(command) ? whole : `\`${windlass(command.replace('windlass ', ''))}\``,
+  )
+}
+
 /** Adds `--env` to the commands that the text of an error advises. Without it, they would act on another release. */
 export function inEnvironment(
   text: string,

@@ -1,5 +1,5 @@
-import { useEffect, useState } from 'preact/hooks'
-import type { Task } from '../dashboard-state.ts'
+import { useEffect } from 'preact/hooks'
+import { ResultNotice } from './actions/result-notice.tsx'
 import { ChainView } from './chain/chain-panels.tsx'
 import { AlertView } from './detector/alert-view.tsx'
 import { DetectorView } from './detector/detector-view.tsx'
@@ -7,19 +7,19 @@ import { EventsView } from './events/events-view.tsx'
 import { type Live, LiveContext, useServerState } from './live-state.ts'
 import { headlineOf, placeOf } from './overview/headline.ts'
 import { OverviewView } from './overview/overview-view.tsx'
-import { Elapsed } from './parts/ago.tsx'
 import { type Headline, Mark } from './parts/mark.tsx'
+import { Notice } from './parts/prose.tsx'
 import { ReleasesView } from './releases/releases-view.tsx'
 import { linkTo, type Route, useRoute, views } from './route.ts'
 import { SearchBox } from './search-box.tsx'
-import { listText } from './words.ts'
+import { dateText, listText } from './words.ts'
 
 const titles = { overview: 'Overview', chain: 'Chain', detector: 'Detector', releases: 'Releases', events: 'Events' }
 
 export function App() {
   const live = useServerState()
   const route = useRoute()
-  const { overview, task, chains = [] } = live.state
+  const { overview, chains = [] } = live.state
   const has = (kind: string) => overview?.components.some((component) => component.kind === kind)
   const hasContent = {
     overview: true,
@@ -58,7 +58,8 @@ export function App() {
       </header>
       <main tabIndex={-1}>
         <Problems live={live} />
-        {task != null && <TaskNotice task={task} />}
+        {/* The overview has it below the state. */}
+        {route.view !== 'overview' && <ResultNotice />}
         <CurrentView route={route} />
       </main>
       {overview !== undefined && (
@@ -81,7 +82,7 @@ function CurrentView({ route: { view, rest } }: { readonly route: Route }) {
     case 'events':
       return <EventsView />
     case 'releases':
-      return <ReleasesView numbers={rest.map(Number).filter((number) => number > 0)} />
+      return <ReleasesView wanted={rest.filter(Boolean)} />
   }
 }
 
@@ -91,14 +92,16 @@ function Problems({ live: { lostAtMs, problems } }: { readonly live: Live }) {
     <div role="status">
       {lostAtMs !== undefined && (
         <p class="notice bad">
-          Windlass has not answered since {new Date(lostAtMs).toLocaleString()}. Everything below is from then. If it
-          was started again, open the address that it printed.
+          Windlass has not answered since {dateText(lostAtMs)}. Everything below is from then. If it was started again,
+          open the address that it printed.
         </p>
       )}
       {[...Map.groupBy(Object.entries(problems), ([, problem]) => problem)].map(([problem, those]) => (
-        <p key={problem} class="notice warn text">
-          Not read: {listText(those.map(([section]) => section))}. {problem}
-        </p>
+        <Notice
+          key={problem}
+          tone="warn"
+          text={`Not read: ${listText(those.map(([section]) => section))}. ${problem}`}
+        />
       ))}
     </div>
   )
@@ -113,29 +116,4 @@ function useTabIcon({ tone, sentence }: Headline, stack = 'Windlass'): void {
     const image = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 16 16"><circle cx="8" cy="8" r="7" fill="${colors[tone]}"/></svg>`
     document.querySelector('link[rel=icon]')?.setAttribute('href', `data:image/svg+xml,${encodeURIComponent(image)}`)
   }, [tone, sentence, stack])
-}
-
-/** The last action that was started from the page, and its result until that is closed. */
-function TaskNotice({ task }: { readonly task: Task }) {
-  const { what, startedAtMs, outcome } = task
-  const [closedAtMs, setClosed] = useState(0)
-  if (closedAtMs === startedAtMs) return null
-  const tone = outcome === undefined ? 'busy' : outcome.isGood ? 'good' : 'bad'
-  return (
-    <section class={`task ${tone}`} aria-label="Last action" aria-live="polite">
-      <header>
-        <h2>
-          <Mark tone={tone} /> {what}
-        </h2>
-        {outcome === undefined ? (
-          <Elapsed sinceMs={startedAtMs} />
-        ) : (
-          <button type="button" onClick={() => setClosed(startedAtMs)}>
-            Close
-          </button>
-        )}
-      </header>
-      {outcome !== undefined && <pre>{outcome.lines.join('\n')}</pre>}
-    </section>
-  )
 }

@@ -3,6 +3,9 @@ import { useEffect, useState } from 'preact/hooks'
 export const views = ['overview', 'chain', 'detector', 'releases', 'events'] as const
 export type View = (typeof views)[number]
 
+/** The server refuses a search for a longer text. */
+export const longestSearch = 100
+
 /** `#/chain/0x12…`: the view and what it shows. */
 export interface Route {
   readonly view: View

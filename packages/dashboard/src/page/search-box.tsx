@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { linkTo } from './route.ts'
+import { linkTo, longestSearch } from './route.ts'
 
 /** Finds a block, a transaction or an address. Ctrl+K or ⌘K moves there. */
 export function SearchBox() {
@@ -31,7 +31,7 @@ export function SearchBox() {
         aria-label="Search the chain"
         placeholder="Block, hash or address"
         title="Ctrl+K"
-        maxLength={100}
+        maxLength={longestSearch}
         value={text}
         onInput={({ currentTarget }) => setText(currentTarget.value)}
       />

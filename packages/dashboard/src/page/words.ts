@@ -25,6 +25,11 @@ export function clockText(seconds: number): string {
   return new Date(seconds * 1_000).toLocaleTimeString('en-GB')
 }
 
+/** A moment in the reader's time zone: `5 Jan 2027, 18:04:05` */
+export function dateText(atMs: number): string {
+  return new Date(atMs).toLocaleString('en-GB', { dateStyle: 'medium', timeStyle: 'medium' })
+}
+
 export function numberText(value: number | bigint): string {
   return value.toLocaleString('en')
 }
@@ -39,6 +44,11 @@ export function listText(names: readonly string[], most = 4): string {
   if (names.length > most) return `${names.slice(0, most - 1).join(', ')} and ${names.length - most + 1} more`
   const last = names.at(-1) ?? ''
   return names.length > 1 ? `${names.slice(0, -1).join(', ')} and ${last}` : last
+}
+
+/** `node-0 and node-1 are stopped` */
+export function stoppedText(names: readonly string[]): string {
+  return `${listText(names)} ${names.length === 1 ? 'is' : 'are'} stopped`
 }
 
 export function bytesText(bytes: number): string {

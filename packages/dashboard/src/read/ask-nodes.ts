@@ -6,34 +6,30 @@ import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 import type { Release } from '@windlass/rollout/release'
 import type { Target } from '@windlass/target/target'
 import { z } from 'zod'
+import { type ReplicaPlace, replicaPlaces } from './replica-places.ts'
 
 /** A node of a chain, as it can be asked. */
-export interface NodePlace {
-  readonly component: string
-  readonly name: string
-  readonly ordinal: number
+export interface NodePlace extends ReplicaPlace {
   readonly spec: ChainGateSpec
 }
 
-/** All nodes of the chains of a release that are there now, by chain. */
+/** All nodes of the chains of a release, by chain. */
 export async function findNodes(
   target: Target,
   release: Release | undefined,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, { readonly spec: ChainGateSpec; readonly nodes: readonly NodePlace[] }>> {
-  const chains = (release?.rendered.workloads ?? []).flatMap(({ component, resource, gates }) => {
-    const spec = gates.find((gate) => gate.kind === 'chain')
-    return spec ? [{ component, resource, spec }] : []
+  const chains = (release?.rendered.workloads ?? []).flatMap((workload) => {
+    const spec = workload.gates.find((gate) => gate.kind === 'chain')
+    return spec ? [{ workload, spec }] : []
   })
   if (chains.length === 0) return new Map()
-  const { resources } = await target.observe({ signal })
+  const observation = await target.observe({ isQuick: true, signal })
   return new Map(
-    chains.map(({ component, resource, spec }) => {
-      const replicas = resources.find(({ id }) => id === resource)?.replicas ?? externalNodes(spec)
-      const nodes = replicas
-        .toSorted((one, other) => one.ordinal - other.ordinal)
-        .map(({ name, ordinal }) => ({ component, name, ordinal, spec }))
-      return [component, { spec, nodes }]
+    chains.map(({ workload, spec }) => {
+      const { component } = workload
+      const places = spec.external ? externalNodes(spec) : replicaPlaces(workload, observation)
+      return [component, { spec, nodes: places.map((place) => ({ ...place, component, spec })) }]
     }),
   )
 }

@@ -36,7 +36,8 @@ export class ChainReader {
     return Promise.all(
       [...chains].map(async ([component, { spec, nodes: replicas }]) => {
         const described = components[component]
-        const { nodes: facts } = await collectChainFacts({ ...context, component, spec, replicas })
+        const present = replicas.filter(({ absence }) => absence === undefined)
+        const { nodes: facts } = await collectChainFacts({ ...context, component, spec, replicas: present })
         const factsOf = new Map(facts.map((node) => [node.name, node]))
         const nodes = await Promise.all(replicas.map((place) => this.#nodeOf(place, factsOf.get(place.name), signal)))
         const known = new Map(
@@ -56,9 +57,9 @@ export class ChainReader {
   }
 
   async #nodeOf(place: NodePlace, facts: NodeFacts | undefined, signal: AbortSignal): Promise<ChainNode> {
-    const { name, spec } = place
+    const { name, spec, absence } = place
     const target = this.#target
-    if (facts?.state !== 'answers') return { name, hashes: [], silence: facts?.reason }
+    if (facts?.state !== 'answers') return { name, hashes: [], absence, silence: facts?.reason }
     const { height, headHash, peers, poolTransactions, mining, syncing, lastRefusal } = facts.status
     const known = this.#blocks.get(name) ?? []
     const read = () =>

@@ -1,139 +1,160 @@
 import { detectorSettingsSchema } from '@windlass/detect/schemas/detector-config'
+import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
 import type { CallRequest } from '@windlass/interfaces/caller'
-import { streamStatusPath, streamStatusSchema } from '@windlass/interfaces/stream-status'
+import { type StreamStatus, streamStatusPath, streamStatusSchema } from '@windlass/interfaces/stream-status'
 import type { Release } from '@windlass/rollout/release'
-import { z } from 'zod'
-import type { DetectorState, ScoringRate } from '../dashboard-state.ts'
+import type { Target } from '@windlass/target/target'
+import type { Answers } from '../answers.ts'
+import type { DetectorState, ScoringRate, ShownAlert } from '../dashboard-state.ts'
 import { describedStack } from './release-log.ts'
+import { joinAlerts, type ReplicaAlerts, readReplicaAlerts } from './replica-alerts.ts'
+import { type ReplicaPlace, replicaPlaces, silenceOf } from './replica-places.ts'
 
-/** The most alerts that the detector lists at once. */
-const shownAlerts = 1_000
 const shownRates = 120
 const dayMs = 24 * 60 * 60 * 1_000
 
 const { alertsPerDay: usualAlertsPerDay } = detectorSettingsSchema.parse({})
 
-const verdictSchema = z.object({ label: z.enum(['attack', 'benign']) })
-const alertsSchema = z.object({
-  total: z.number(),
-  anomalies: z.array(
-    z.object({
-      hash: z.string(),
-      severity: z.enum(['low', 'medium', 'high', 'critical']),
-      explanation: z.string().default('This transaction is unlike the ones that the detector has learnt from.'),
-      detector: z.string().default('threshold'),
-      score: z.number(),
-      from: z.string(),
-      to: z.string().nullable(),
-      value: z.string(),
-      scoredAtMs: z.number(),
-      timestamp: z.coerce.number().optional(),
-      source: z.string().optional(),
-      addresses: z.array(z.object({ address: z.string(), role: z.string() })).optional(),
-      nextStep: z.string().optional(),
-      isBlock: z.boolean().optional(),
-      label: verdictSchema.optional(),
-    }),
-  ),
-})
-const labelsSchema = z.object({ labels: z.array(verdictSchema.extend({ hash: z.string() })) })
+/** Sends a request to a replica of a detector and returns the body of its answer. Throws what it answers with. */
+export type AskDetector = (replica: ReplicaPlace, request: CallRequest, signal: AbortSignal) => Promise<unknown>
 
-/** Sends a request to a detector and returns the body of its answer. Throws what it answers with. */
-export type AskDetector = (component: string, request: CallRequest, signal: AbortSignal) => Promise<unknown>
+interface Answer {
+  readonly atMs: number
+  readonly status: StreamStatus
+  readonly rates: readonly ScoringRate[]
+  readonly alerts: ReplicaAlerts | undefined
+  readonly alertsProblem: string | undefined
+}
 
-/** Follows the detectors of a release, and remembers how quickly they scored. */
+/** The answer of a replica. If it is silent, this is its last one. */
+interface Reading {
+  readonly answer: Answer | undefined
+  readonly silence?: string
+}
+
+interface Detector {
+  readonly component: string
+  readonly alertsPerDay: number
+  readonly replicas: readonly ReplicaPlace[]
+}
+
+/** Follows every replica of the detectors of a release. Without a cache, each has alerts and labels of its own. */
 export class DetectorReader {
+  readonly #target: Pick<Target, 'observe'>
   readonly #ask: AskDetector
-  /** The last answer of each detector, and when it came. */
-  readonly #last = new Map<string, { readonly answer: DetectorState; readonly atMs: number }>()
+  /** The last answer of each replica, by its component and ordinal. */
+  readonly #last = new Map<string, Answer>()
 
-  constructor(ask: AskDetector) {
+  constructor(target: Pick<Target, 'observe'>, ask: AskDetector) {
+    this.#target = target
     this.#ask = ask
   }
 
-  read(release: Release | undefined, signal: AbortSignal): Promise<readonly DetectorState[]> {
-    const described = Object.entries(describedStack(release)?.components ?? {})
-    return Promise.all(
-      described.flatMap(([name, one]) =>
-        one.kind === 'detector' ? [this.#detectorOf(name, one.config.alertsPerDay ?? usualAlertsPerDay, signal)] : [],
-      ),
+  async read(release: Release | undefined, signal: AbortSignal): Promise<readonly DetectorState[]> {
+    const states = (await this.#find(release, signal)).map(async (detector) =>
+      stateOf(detector, await Promise.all(detector.replicas.map((replica) => this.#readReplica(replica, signal)))),
     )
+    return await Promise.all(states)
   }
 
-  async #detectorOf(component: string, alertsPerDay: number, signal: AbortSignal): Promise<DetectorState> {
-    const get = (path: string) => this.#ask(component, { method: 'GET', path }, signal)
-    const last = this.#last.get(component)
-    const nothing = {
-      model: null,
-      sources: [],
-      transactionsScored: 0,
-      rates: [],
-      alertsToday: 0,
-      totalAlerts: 0,
-      alerts: [],
-    }
+  /** Gives a label to every replica that runs, so that all learn from it. Throws if none has stored it. */
+  async label(
+    release: Release | undefined,
+    { component, ...label }: Answers['label']['question'],
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { replicas = [] } = (await this.#find(release, signal)).find((one) => one.component === component) ?? {}
+    const request = { method: 'POST', path: '/api/v1/labels', body: JSON.stringify(label) } as const
+    const running = replicas.filter(({ absence }) => absence === undefined)
+    const results = await Promise.allSettled(running.map((replica) => this.#ask(replica, request, signal)))
+    if (results.some(({ status }) => status === 'fulfilled')) return
+    const errors = results.flatMap((result) => (result.status === 'rejected' ? [result.reason] : []))
+    // A replica that has never seen the transaction says least about why the others have failed.
+    const error = errors.find((one) => !isCodedError(one, 'DETECT_TRANSACTION_UNKNOWN')) ?? errors[0]
+    if (error !== undefined) throw error
+    throw new CodedError('WINDLASS_DETECTOR_SILENT', `The label was not saved: no replica of ${component} runs.`, {
+      hint: 'Start one in the overview, and try again.',
+    })
+  }
+
+  async #find(release: Release | undefined, signal: AbortSignal): Promise<readonly Detector[]> {
+    const described = Object.entries(describedStack(release)?.components ?? {}).flatMap(([component, one]) =>
+      one.kind === 'detector' ? { component, alertsPerDay: one.config.alertsPerDay ?? usualAlertsPerDay } : [],
+    )
+    if (described.length === 0) return []
+    const observation = await this.#target.observe({ isQuick: true, signal })
+    return described.map((detector) => {
+      const workload = release?.rendered.workloads.find(({ component }) => component === detector.component)
+      return { ...detector, replicas: workload ? replicaPlaces(workload, observation) : [] }
+    })
+  }
+
+  async #readReplica(replica: ReplicaPlace, signal: AbortSignal): Promise<Reading> {
+    const key = `${replica.component} ${replica.ordinal}`
+    const last = this.#last.get(key)
+    if (replica.absence) return { answer: last, silence: silenceOf(replica) }
+    const get = (path: string) => this.#ask(replica, { method: 'GET', path }, signal)
     try {
-      const { model, sources, transactionsScored, limits } = streamStatusSchema.parse(await get(streamStatusPath))
-      const [found, labels] = await Promise.all([
-        readAlerts(get).catch(noneRead),
-        // Alerts contain their labels. Earlier versions (up to format 2) list all labels instead, whatever the limit.
-        get('/api/v1/labels?limit=1').then(labelsSchema.parse, () => ({ labels: [] })),
-      ])
-      const files = new Set(sources.flatMap(({ kind, name }) => (kind === 'blocks' ? name : [])))
-      const verdicts = new Map(labels.labels.map(({ hash, label }) => [hash, label]))
-      const alerts = found.anomalies.map(({ value, scoredAtMs, timestamp = 0, ...alert }) => ({
-        ...alert,
-        valueWei: value,
-        atMs: files.has(alert.source ?? '') && timestamp > 0 ? timestamp * 1_000 : scoredAtMs,
-        isFromFile: files.has(alert.source ?? '') || undefined,
-        label: alert.label?.label ?? verdicts.get(alert.hash),
-      }))
-      const answer: DetectorState = {
-        component,
-        model,
-        sources,
-        transactionsScored,
-        limits,
-        rates: last ? ratesAfter(last.answer, Date.now() - last.atMs, transactionsScored) : [],
-        alertsPerDay,
-        alertsToday: alerts.filter(({ atMs }) => atMs > Date.now() - dayMs).length,
-        totalAlerts: found.total,
-        alerts,
-        alertsProblem: found.problem,
-      }
-      this.#last.set(component, { answer, atMs: Date.now() })
-      return answer
+      const status = streamStatusSchema.parse(await get(streamStatusPath))
+      const found = await readReplicaAlerts(get, last?.alerts).then(
+        (alerts) => ({ alerts, alertsProblem: undefined }),
+        (error) => ({ alerts: last?.alerts, alertsProblem: whyUnread(error) }),
+      )
+      const answer = { ...found, atMs: Date.now(), status, rates: last ? ratesAfter(last, status) : [] }
+      this.#last.set(key, answer)
+      return { answer }
     } catch (error) {
       signal.throwIfAborted()
-      return { ...(last?.answer ?? { component, alertsPerDay, ...nothing }), silence: describeError(error).message }
+      return { answer: last, silence: describeError(error).message }
     }
   }
 }
 
-/** Reads the recent alerts, and then the older serious ones. Up to 0.4.0, a detector returns the recent ones for both. */
-async function readAlerts(get: (path: string) => Promise<unknown>) {
-  const read = (query: string) => get(`/api/v1/anomalies?limit=${shownAlerts}${query}`).then(alertsSchema.parse)
-  const [recent, serious] = await Promise.all([read(''), read('&list=serious')])
-  const hashes = new Set(recent.anomalies.map(({ hash }) => hash))
-  const anomalies = [...recent.anomalies, ...serious.anomalies.filter(({ hash }) => !hashes.has(hash))]
-  return { total: Math.max(recent.total, anomalies.length), anomalies, problem: undefined }
+/** Joins the alerts of all replicas. The other facts are those of the first one that answers. */
+function stateOf({ component, alertsPerDay }: Detector, readings: readonly Reading[]): DetectorState {
+  const answers = readings.flatMap(({ answer }) => answer ?? [])
+  const current = readings.flatMap(({ answer, silence }) => (silence === undefined && answer) || [])
+  const { status, rates = [] } = current[0] ?? answers[0] ?? {}
+  const files = new Set(status?.sources.flatMap(({ kind, name }) => (kind === 'blocks' ? name : [])))
+  const lists = answers.flatMap(({ alerts }) => alerts ?? [])
+  const alerts = joinAlerts(lists).map(({ value, scoredAtMs, timestamp = 0, ...alert }): ShownAlert => {
+    const isFromFile = files.has(alert.source ?? '') || undefined
+    return { ...alert, valueWei: value, atMs: isFromFile && timestamp > 0 ? timestamp * 1_000 : scoredAtMs, isFromFile }
+  })
+  const listedToday = alerts.filter(({ atMs }) => atMs > Date.now() - dayMs).length
+  return {
+    component,
+    silence: readings.flatMap(({ silence }) => silence ?? []).join(' ') || undefined,
+    model: status?.model ?? null,
+    sources: status?.sources ?? [],
+    transactionsScored: status?.transactionsScored ?? 0,
+    limits: status?.limits,
+    rates,
+    alertsPerDay,
+    alertsToday: Math.max(listedToday, ...current.map((answer) => raisedToday(answer.status))),
+    totalAlerts: alerts.length + Math.max(0, ...lists.map(({ more }) => more)),
+    alerts,
+    alertsProblem: current.find(({ alertsProblem }) => alertsProblem)?.alertsProblem,
+  }
 }
 
-function ratesAfter(
-  { rates, transactionsScored }: DetectorState,
-  tookMs: number,
-  scored: number,
-): readonly ScoringRate[] {
+/** The alerts about a file belong to the past. */
+function raisedToday({ sources }: StreamStatus): number {
+  return sources.reduce((sum, { kind, alertsToday = 0 }) => sum + (kind === 'blocks' ? 0 : alertsToday), 0)
+}
+
+function ratesAfter({ rates, status, atMs }: Answer, { transactionsScored }: StreamStatus): readonly ScoringRate[] {
+  const scored = transactionsScored - status.transactionsScored
   // Since a restart the detector counts from 0 again.
-  if (scored < transactionsScored) return rates
-  const perSecond = ((scored - transactionsScored) * 1_000) / Math.max(1, tookMs)
+  if (scored < 0) return rates
+  const perSecond = (scored * 1_000) / Math.max(1, Date.now() - atMs)
   return [...rates, { atMs: Date.now(), transactionsPerSecond: Math.round(perSecond * 10) / 10 }].slice(-shownRates)
 }
 
 /** A detector that only consumes has no such route, because it lists no alerts. */
-function noneRead(error: unknown) {
+function whyUnread(error: unknown): string | undefined {
   const { message, details } = describeError(error)
   const remedy = details?.status === 401 ? ' `windlass dashboard --key-file FILE` sends the key in a file.' : ''
-  return { total: 0, anomalies: [], problem: details?.status === 404 ? undefined : `${message}${remedy}` }
+  return details?.status === 404 ? undefined : `${message}${remedy}`
 }

@@ -1,4 +1,5 @@
 import { keepsData } from '@windlass/interfaces/keeps-data'
+import { firstLine } from '@windlass/interfaces/log-text'
 import { worstState } from '@windlass/rollout/finding'
 import type { ReleaseHealth } from '@windlass/rollout/health'
 import type { Release } from '@windlass/rollout/release'
@@ -142,6 +143,8 @@ function replicaOf(status: ReplicaStatus, uses: Uses, changedAtMs = 0): Replica 
   const { replica, ordinal, readiness, release, restarts, lastEnd, memoryBytes, addresses } = status
   const { reason, detail, sinceMs } = readiness
   const state = stateOf(status)
+  // A replica that has just ended has not been restarted yet.
+  const showsEnd = lastEnd && (restarts > 0 || state === 'progressing') && lastEnd.atMs > changedAtMs
   return {
     name: replica,
     ordinal,
@@ -150,7 +153,7 @@ function replicaOf(status: ReplicaStatus, uses: Uses, changedAtMs = 0): Replica 
     sinceMs,
     release,
     restarts,
-    lastEnd: lastEnd && restarts > 0 && lastEnd.atMs > changedAtMs ? lastEnd : undefined,
+    lastEnd: showsEnd ? { ...lastEnd, detail: firstLine(lastEnd.detail) } : undefined,
     lagBlocks: status.lagBlocks,
     cpu: uses.cpu,
     memory: uses.memory ?? (memoryBytes === undefined ? undefined : { used: memoryBytes }),

@@ -54,7 +54,15 @@ function targetWith(releases: readonly Release[], seen: Promise<Observation>): T
 
 function read(target: Target, show: (early: Overview) => void) {
   const log = new ReleaseLog({ records: target.records, signal })
-  return readOverview({ target, log, allowsChanges: false, described: undefined, signal, show })
+  return readOverview({
+    target,
+    log,
+    allowsChanges: false,
+    described: undefined,
+    words: (command) => command,
+    signal,
+    show,
+  })
 }
 
 test('shows the components before it is known what runs, and the replicas before they answer', async () => {

@@ -3,18 +3,19 @@ import { systemClock } from '@windlass/facts/clock'
 import { alikeKeys, groupInWords, missesInWords, type ValidatorKey } from '@windlass/facts/validator-key'
 import { firstLine } from '@windlass/interfaces/log-text'
 import { outputsInUse } from '@windlass/rollout/deploy-progress'
-import { expectedRelease } from '@windlass/rollout/history'
+import { expectedRelease, latestRelease } from '@windlass/rollout/history'
 import { readPublicOutputs } from '@windlass/rollout/public-outputs'
 import type { Release } from '@windlass/rollout/release'
 import { checksBesideProblems, openChecksIn } from '@windlass/rollout/shown-checks'
 import { type ReleaseStatusReport, statusIn, statusOf } from '@windlass/rollout/status'
-import { isRisk, unverifiedLine } from '@windlass/rollout/unverified'
+import { isRisk, unverifiedLine, withCommandWords } from '@windlass/rollout/unverified'
 import type { Stack } from '@windlass/stack/stack'
 import type { Observation } from '@windlass/target/observation'
 import type { Target } from '@windlass/target/target'
 import type { Overview } from '../dashboard-state.ts'
 import { describedComponents, presentComponents } from './overview-components.ts'
 import { describedStack, type ReleaseLog } from './release-log.ts'
+import type { Words } from './rollout-of.ts'
 
 interface OverviewOptions {
   readonly target: Target
@@ -22,6 +23,7 @@ interface OverviewOptions {
   readonly allowsChanges: boolean
   /** The stack file that selected the release, if there is one. */
   readonly described: Stack | undefined
+  readonly words: Words
   readonly signal: AbortSignal
 }
 
@@ -74,7 +76,7 @@ async function lookFirst(options: OverviewOptions & { readonly show: Show }): Pr
 }
 
 function overviewOf(
-  { target, allowsChanges }: OverviewOptions,
+  { target, allowsChanges, words }: OverviewOptions,
   { releases, status }: { readonly releases: readonly Release[]; readonly status?: ReleaseStatusReport },
 ): Overview {
   const release = expectedRelease(releases)
@@ -83,26 +85,32 @@ function overviewOf(
   // A rollback restores what the running release has, and a removal makes nothing.
   const isMade = isChanging && newest.rollback === undefined && newest.intent.kind !== 'remove'
   const next = isMade ? newest : undefined
-  const stack = describedStack(next ?? release)
+  const stack = describedStack(next ?? latestRelease(releases))
+  const isLocal = stack?.target === 'local'
+  const isStopped = status?.health.isStopped
+  const notes = status ? [...checksBesideProblems(status.health).map(unverifiedLine), ...status.health.notes] : []
   return {
     target: target.description,
     allowsChanges,
     stack: stack ? nameOf(stack) : undefined,
     release: release?.number,
+    isStopped,
+    startCommand: isStopped && release === undefined ? words(isLocal ? 'up' : 'deploy') : undefined,
     isChanging: isChanging || undefined,
     deploy: status?.deploy,
     builds: target.builds?.attempts().toReversed(),
     state: status?.health.state ?? 'reading',
-    reasons: (status?.problems ?? []).flatMap(({ state, component, cause, facts: reason }) =>
+    reasons: (status?.problems ?? []).flatMap(({ state, component, replica, cause, facts: reason }) =>
       state === 'healthy'
         ? []
-        : { state, component, reason: firstLine(reason), isFailedRelease: cause === 'release-failed' },
+        : { state, component, replica, reason: firstLine(reason), isFailedRelease: cause === 'release-failed' },
     ),
-    notes: status ? [...checksBesideProblems(status.health).map(unverifiedLine), ...status.health.notes] : [],
+    notes: notes.map((note) => withCommandWords(note, words)),
     hasOpenChecks: status?.health.unverified?.some(isRisk) || undefined,
-    checks: (status?.health.areas ?? []).flatMap(({ area: name, state, detail }) =>
-      state === 'none' || state === 'unseen' ? [] : [{ name, isGood: state === 'good', detail }],
-    ),
+    checks: (status?.health.areas ?? []).flatMap(({ area, state, detail }) => {
+      if (state === 'none' || state === 'unseen' || (isLocal && area === 'namespace')) return []
+      return { name: isLocal && area === 'pods' ? 'replicas' : area, isGood: state === 'good', detail }
+    }),
     keys: status?.health.keys && keyRows(status.health.keys),
     components: presentComponents({ release, next, status, releases }),
   }

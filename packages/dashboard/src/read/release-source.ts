@@ -30,8 +30,10 @@ export function releaseSource(options: {
   readonly allowsChanges: boolean
   readonly task: DashboardSource['live']['task']
   readonly askDetector: AskDetector
+  /** Throws unless the page may change something. */
+  readonly refuseUnlessAllowed: () => void
   /** The answers that change something, or that only the command can give. */
-  readonly answers: Omit<DashboardSource['answers'], 'backups' | 'search' | 'logs' | 'release' | 'comparison'>
+  readonly answers: Omit<DashboardSource['answers'], 'backups' | 'label' | 'search' | 'logs' | 'release' | 'comparison'>
   readonly words: Words
   readonly signal: AbortSignal
 }): DashboardSource {
@@ -42,7 +44,7 @@ export function releaseSource(options: {
   const actions = new ActionReader(target)
   const traffic = new TrafficReader(target)
   const chains = new ChainReader(target)
-  const detectors = new DetectorReader(askDetector)
+  const detectors = new DetectorReader(target, askDetector)
   const histories = new AddressHistories()
   const abis = new ProjectAbis(options.projectDirectories)
   return {
@@ -63,6 +65,10 @@ export function releaseSource(options: {
       search: async (question, signal) =>
         searchChain({ target, release: await log.running(), histories, abis, ...question, signal }),
       backups: async (_, signal) => readBackups(target, await log.running(), signal),
+      async label(label, signal) {
+        options.refuseUnlessAllowed()
+        await detectors.label(await log.running(), label, signal)
+      },
       logs: (question, signal) => readLogs(target, question, signal),
       release: ({ number }, signal) => readReleaseDetail({ target, number, words, signal }),
       async comparison({ from, to }, signal) {

@@ -6,9 +6,18 @@ import { blockSchema, countSchema, digitsSchema, type TransactionRow } from '../
 import { Decoder } from '../decode/decoder.ts'
 import type { ProjectAbis } from '../decode/project-abis.ts'
 import type { AddressHistories } from './address-histories.ts'
-import { type Ask, type AskRefusal, askerOf, blocksFrom, findNodes, refusalAskerOf } from './ask-nodes.ts'
+import {
+  type Ask,
+  type AskRefusal,
+  askerOf,
+  blocksFrom,
+  findNodes,
+  type NodePlace,
+  refusalAskerOf,
+} from './ask-nodes.ts'
 import { readContracts } from './read-contracts.ts'
 import { readTransaction } from './read-transaction.ts'
+import { silenceOf } from './replica-places.ts'
 
 /**
  * Finds a block by number or hash, a transaction or an address. Every node is asked until one knows it: a block of a
@@ -27,28 +36,58 @@ export async function searchChain(options: {
   const { target, release, chain, histories, abis, signal } = options
   const text = options.text.trim().toLowerCase()
   const look = lookFor(text, histories)
-  if (look === undefined)
-    return { kind: 'nothing', reason: 'Search for the number of a block, or for a whole hash or address.' }
-  const all = await findNodes(target, release, signal)
-  const chains = new Map([...all].filter(([component, { spec }]) => !spec.custom && component === (chain ?? component)))
+  if (look === undefined) return { kind: 'invalid', reason: whyInvalid(text) }
+  if (release === undefined) return { kind: 'unknown', reason: 'Nothing runs, so no node can be asked.' }
+  const chains = await findNodes(target, release, signal)
+  if (chains.size === 0) return { kind: 'nothing', reason: 'This release has no chain.' }
+  const unasked: string[] = []
+  let hasAnswer = false
   let unused: Found | undefined
-  for (const [component, { nodes }] of chains)
-    for (const node of nodes) {
-      const [ask, askRefusal] = [askerOf(target, node, signal), refusalAskerOf(target, node, signal)]
-      const one = await look({ ask, askRefusal, component, abis, signal })
-      if (one === undefined) continue
+  for (const [component, { spec, nodes }] of chains) {
+    if (component !== (chain ?? component)) continue
+    if (spec.custom) unasked.push(`${component} is a custom chain, which cannot be searched.`)
+    for (const node of spec.custom ? [] : nodes) {
+      const one = node.absence ? 'silent' : await lookAt(node, look, { target, abis, signal })
+      if (one === 'silent') unasked.push(silenceOf(node))
+      else hasAnswer = true
+      if (one === 'silent' || one === undefined) continue
       // Every chain has every address: the one where it was used is meant.
       if (one.kind !== 'address' || one.address.transactions.length > 0 || one.address.balanceWei !== '0') return one
       unused ??= one
       break
     }
+  }
   if (unused !== undefined) return unused
-  if (chains.size === 0)
-    return {
-      kind: 'nothing',
-      reason: all.size === 0 ? 'This release has no chain.' : 'Custom chains cannot be searched.',
-    }
-  return { kind: 'nothing', reason: `No node knows ${text}. It may be on another chain, or not be mined yet.` }
+  if (unasked.length === 0)
+    return { kind: 'nothing', reason: `No node knows ${text}. It may be on another chain, or not be mined yet.` }
+  const lead = hasAnswer
+    ? `The nodes that answer do not know ${text}, but not all could be asked.`
+    : 'No node could be asked.'
+  return { kind: 'unknown', reason: [lead, ...unasked].join(' ') }
+}
+
+function whyInvalid(text: string): string {
+  return /^0x[0-9a-f]*$/.test(text)
+    ? 'This is no whole hash or address: they have 64 and 40 digits after 0x. Block numbers are decimal.'
+    : 'Search for the number of a block, or for a whole hash or address.'
+}
+
+/** Returns what a node knows; `undefined` only if it has said that it knows nothing. */
+async function lookAt(
+  node: NodePlace,
+  look: Look,
+  { target, abis, signal }: Pick<AskedNode, 'abis' | 'signal'> & { readonly target: Target },
+): Promise<Found | 'silent' | undefined> {
+  let isSilent = false
+  const ask: Ask = async (...calls) => {
+    const answers = await askerOf(target, node, signal)(...calls)
+    // A node answers `null` for what it does not know.
+    isSilent ||= calls.some((_, index) => answers[index] === undefined)
+    return answers
+  }
+  const askRefusal = refusalAskerOf(target, node, signal)
+  const found = await look({ ask, askRefusal, component: node.component, abis, signal })
+  return found ?? (isSilent ? 'silent' : undefined)
 }
 
 /** A node to ask, its chain, and the ABIs that decode its answers. */
@@ -67,8 +106,7 @@ function lookFor(text: string, histories: AddressHistories): Look | undefined {
   if (/^0x[0-9a-f]{64}$/.test(text))
     return async (node) => (await findBlock(node, [['eth_getBlockByHash', text, true]])) ?? findTransaction(node, text)
   const digits = text.replaceAll(/[,_\s]/g, '')
-  const isHeight = /^(\d{1,15}|0x[0-9a-f]{1,12})$/.test(digits)
-  return isHeight ? (node) => findBlock(node, blocksFrom(Number(digits), 1, true)) : undefined
+  return /^\d{1,15}$/.test(digits) ? (node) => findBlock(node, blocksFrom(Number(digits), 1, true)) : undefined
 }
 
 async function findBlock(

@@ -61,7 +61,7 @@ export async function withDetector<Result>(
 }
 
 /**
- * Sends a request to the first replica of a detector and returns the body of its answer.
+ * Sends a request to a replica of a detector, by default the first, and returns the body of its answer.
  *
  * @throws CodedError the error that the detector answers with, or `WINDLASS_DETECTOR_SILENT`; `details.status` is the
  *   status of an answer.
@@ -69,14 +69,17 @@ export async function withDetector<Result>(
 export async function callDetector(options: {
   readonly target: Target
   readonly component: string
+  readonly ordinal?: number
+  /** What errors call the replica. */
+  readonly name?: string
   readonly signal: AbortSignal
   readonly request: CallRequest
   readonly callMs?: number
 }): Promise<unknown> {
-  const { component } = options
-  const answer = await callReplica({ ...options, clock: systemClock, ordinal: 0, port: 'api' })
+  const { component, ordinal = 0, name = component, ...call } = options
+  const answer = await callReplica({ ...call, clock: systemClock, component, ordinal, port: 'api' })
   if (answer.state === 'silent')
-    throw new CodedError('WINDLASS_DETECTOR_SILENT', `${component} does not answer: ${answer.reason}.`, {
+    throw new CodedError('WINDLASS_DETECTOR_SILENT', `${name} does not answer: ${answer.reason}.`, {
       hint: '`windlass health` shows its state.',
     })
   const { status } = answer.reply
@@ -85,7 +88,7 @@ export async function callDetector(options: {
   const { data } = errorSchema.safeParse(body)
   const {
     code = 'WINDLASS_DETECTOR_SILENT',
-    message = `${component} answered with status ${status}`,
+    message = `${name} answered with status ${status}`,
     hint = `\`windlass logs ${component}\` may say more.`,
   } = data ?? {}
   throw new CodedError(code, message, { hint: code === 'SERVICE_KEY_REQUIRED' ? keyHint : hint, details: { status } })

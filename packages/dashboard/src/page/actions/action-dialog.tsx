@@ -6,6 +6,7 @@ import { useLive } from '../live-state.ts'
 import { CommitLine } from '../parts/commit-line.tsx'
 import { DialogButton } from '../parts/dialog-button.tsx'
 import { ReadOnly } from '../parts/panel.tsx'
+import { Notice } from '../parts/prose.tsx'
 import { Refused, Waiting } from '../parts/waiting.tsx'
 import { PlannedComponents } from '../releases/planned-components.tsx'
 import { numberText } from '../words.ts'
@@ -53,7 +54,7 @@ function ActionForm({ action: first, close }: Opened) {
           <input
             type="number"
             required
-            min={0}
+            min={1}
             max={mostReplicas}
             // Not its value: the page is drawn every second, which would undo what is half typed.
             defaultValue={String(action.replicas)}
@@ -68,7 +69,9 @@ function ActionForm({ action: first, close }: Opened) {
         <Planned action={action} close={close} />
       ) : (
         <>
-          <p role="status">Enter a whole number from 0 to {numberText(mostReplicas)}.</p>
+          <p role="status">
+            Enter a whole number from 1 to {numberText(mostReplicas)}. To run no replica, close this and choose Stop.
+          </p>
           <div class="buttons">
             <button type="button" onClick={close}>
               Close
@@ -118,9 +121,7 @@ function PlanText({ plan }: { readonly plan: PlannedChange }) {
         <strong>{headline}</strong>
       </p>
       {obstacles.map((text) => (
-        <p key={text} class="notice bad text">
-          {text}
-        </p>
+        <Notice key={text} tone="bad" text={text} />
       ))}
       {safety !== 'reversible' && (
         <p class="notice warn">
@@ -130,9 +131,7 @@ function PlanText({ plan }: { readonly plan: PlannedChange }) {
         </p>
       )}
       {warnings.map((text) => (
-        <p key={text} class="notice warn text">
-          {text}
-        </p>
+        <Notice key={text} tone="warn" text={text} />
       ))}
       {components.length > 0 && (
         <details open={summary.length === 0}>

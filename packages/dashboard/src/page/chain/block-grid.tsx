@@ -25,8 +25,8 @@ export function BlockGrid({ chain, most = chain.nodes.length }: { readonly chain
     const shown = nodes.length > most ? nodes.toSorted((one, other) => rank(one) - rank(other)).slice(0, most) : nodes
     const cell = (node: ChainNode, height: number) => {
       const hash = hashAt(node, height)
-      if (hash === undefined)
-        return <span key={height} class="block missing" title={`${node.name} has no block ${height}`} />
+      const lack = node.height === undefined ? 'could not be asked' : `has no block ${height}`
+      if (hash === undefined) return <span key={height} class="block missing" title={`${node.name} ${lack}`} />
       const transactions = blocks.get(hash)?.transactions
       const title = `Block ${height} ${hash}: ${transactions ?? '?'} transactions`
       const branch = Math.min(3, branches.get(hash) ?? 0)
@@ -46,8 +46,8 @@ export function BlockGrid({ chain, most = chain.nodes.length }: { readonly chain
               {/* Names end in what tells them apart, so a long one is cut before that. */}
               <span class="start">{node.name.slice(0, -nameEnd)}</span>
               <span>{node.name.slice(-nameEnd)}</span>{' '}
-              <span class={node.height === undefined ? 'bad' : 'faint'}>
-                {node.height === undefined ? 'no response' : numberText(node.height)}
+              <span class={node.height === undefined && node.absence !== 'stopped' ? 'bad' : 'faint'}>
+                {node.height === undefined ? (node.absence ?? 'no response') : numberText(node.height)}
               </span>
             </span>
             {node.height && node.hashes.length === 0 ? (

@@ -2,7 +2,7 @@ import type { BlockSummary } from '../../chain-records.ts'
 import type { Chain, ChainNode, Overview } from '../../dashboard-state.ts'
 import type { Headline } from '../parts/mark.tsx'
 import { toneOf } from '../parts/reason.ts'
-import { numberText } from '../words.ts'
+import { numberText, stoppedText } from '../words.ts'
 
 /** Returns the findings of `status` about a chain. If there are none, it describes the nodes without judging them. */
 export function chainFindings(
@@ -20,6 +20,11 @@ export function chainFindings(
 
 function describeNodes({ nodes }: Chain): Headline {
   const heights = nodes.flatMap(({ height }) => height ?? [])
+  const stopped = nodes.filter(({ absence }) => absence === 'stopped').map(({ name }) => name)
+  if (stopped.length > 0) {
+    const others = stopped.length < nodes.length ? `; ${heights.length} of ${nodes.length} nodes answer` : ''
+    return { tone: 'warn', sentence: `${stoppedText(stopped)}${others}.` }
+  }
   if (heights.length === 0) return { tone: 'busy', sentence: 'No node answers yet.' }
   if (Math.max(...heights) === 0)
     return { tone: 'busy', sentence: 'The chain has not begun: no node has made a block yet.' }

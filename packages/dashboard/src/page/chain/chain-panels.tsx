@@ -4,9 +4,11 @@ import { Ago } from '../parts/ago.tsx'
 import { Hash } from '../parts/hash.tsx'
 import { LineChart } from '../parts/line-chart.tsx'
 import { Mark } from '../parts/mark.tsx'
+import { NoneInRelease } from '../parts/none-in-release.tsx'
 import { Columns, Panel } from '../parts/panel.tsx'
+import { Prose } from '../parts/prose.tsx'
 import { Pending } from '../parts/waiting.tsx'
-import { linkTo } from '../route.ts'
+import { linkTo, longestSearch } from '../route.ts'
 import { numberText } from '../words.ts'
 import { BlockGrid } from './block-grid.tsx'
 import { branchesOf, chainFindings } from './chain-findings.ts'
@@ -36,7 +38,10 @@ function ChainPanels({ chain }: { readonly chain: Chain }) {
         about="The newest block is on the right. The number in a block counts its transactions. Another colour in a column is another block at the same height: a fork. A gap is a node that is behind."
       >
         <p class="finding">
-          <Mark tone={tone} /> {sentence}
+          <Mark tone={tone} />{' '}
+          <span class="text">
+            <Prose text={sentence} />
+          </span>
         </p>
         <BlockGrid chain={chain} />
         {!chain.hasOnlyHashes && (
@@ -111,13 +116,13 @@ function ChainPanels({ chain }: { readonly chain: Chain }) {
 }
 
 function NodeRow({ node, isOnly }: { readonly node: ChainNode; readonly isOnly: boolean }) {
-  const { name, silence, height, peers, poolTransactions, isMining, isSyncing, refusal } = node
+  const { name, absence, silence, height, peers, poolTransactions, isMining, isSyncing, refusal } = node
   if (height === undefined)
     return (
       <tr>
         <th scope="row">{name}</th>
-        <td colSpan={4} class="bad text">
-          {silence ?? 'It does not answer.'}
+        <td colSpan={4} class={`${absence === 'stopped' ? 'faint' : 'bad'} text`}>
+          {absence ?? silence ?? 'It does not answer.'}
         </td>
       </tr>
     )
@@ -141,9 +146,9 @@ export function ChainView({ wanted }: { readonly wanted: string | undefined }) {
   return (
     <div class="view">
       <h1 class="title">Chain</h1>
-      {wanted !== undefined && <FoundPanel key={wanted} text={wanted} />}
+      {wanted !== undefined && <FoundPanel key={wanted} text={wanted.slice(0, longestSearch)} />}
       {chains === undefined && <Pending>Asking the nodes</Pending>}
-      {chains?.length === 0 && <p class="faint">This release has no chain.</p>}
+      {chains?.length === 0 && <NoneInRelease kind="chain" />}
       {chains?.map((chain) => (
         <ChainPanels key={chain.component} chain={chain} />
       ))}

@@ -14,13 +14,20 @@ import { amountText, countText, listText, numberText } from '../words.ts'
 import { hashAt, newestBlocks, replacementOf } from './chain-findings.ts'
 import { ContractLink, DecodedParts } from './decoded-transaction.tsx'
 
-const titles = { nothing: 'Nothing found', block: 'Block', transaction: 'Transaction', address: 'Address' }
+const titles = {
+  nothing: 'Nothing found',
+  unknown: 'Could not ask',
+  invalid: 'Search',
+  block: 'Block',
+  transaction: 'Transaction',
+  address: 'Address',
+}
 
 /** The block, transaction or address that was searched for, kept up to date. */
 export function FoundPanel({ text }: { readonly text: string }) {
   const { chains = [] } = useLive().state
   const chainOf = (answer: Found | undefined) =>
-    chains.find(({ component }) => answer !== undefined && answer.kind !== 'nothing' && component === answer.component)
+    chains.find(({ component }) => answer !== undefined && 'component' in answer && component === answer.component)
   const asked = useAnswer('search', { text }, (answer) =>
     // A block may be large, and never changes. Only another one can take its place at a height.
     answer?.kind !== 'block'
@@ -45,7 +52,9 @@ export function FoundPanel({ text }: { readonly text: string }) {
 function FoundDetail({ found, chain }: { readonly found: Found; readonly chain: Chain | undefined }) {
   switch (found.kind) {
     case 'nothing':
-      return <p>{found.reason}</p>
+    case 'unknown':
+    case 'invalid':
+      return <p class="text">{found.reason}</p>
     case 'block':
       return <BlockFacts block={found.block} chain={chain} />
     case 'transaction':
@@ -65,7 +74,7 @@ function BlockFacts({ block, chain }: { readonly block: BlockDetail; readonly ch
           When: <Ago atMs={atMs} />,
           'Held by': chain && isLatest(chain, height) && <Holders chain={chain} height={height} hash={hash} />,
           'Made by': <Hash hash={miner} />,
-          'Parent block': <Hash hash={parent} />,
+          'Parent block': height > 0 && <Hash hash={parent} />,
           Gas: `${numberText(BigInt(gasUsed))} of ${numberText(BigInt(gasLimit))}`,
         }}
       />
@@ -89,7 +98,8 @@ function Holders({ chain, height, hash }: { readonly chain: Chain; readonly heig
   const { nodes } = chain
   const holders = nodes.filter(({ hashes }) => hashes.includes(hash)).map(({ name }) => name)
   const hasRival = nodes.some((node) => (hashAt(node, height) ?? hash) !== hash)
-  const text = holders.length === nodes.length ? 'all nodes' : holders.length === 0 ? 'no node' : listText(holders)
+  const text =
+    holders.length === nodes.length ? 'all nodes' : holders.length === 0 ? 'no node that answers' : listText(holders)
   return hasRival ? <span class="bad">{text}, others have another block</span> : <span>{text}</span>
 }
 

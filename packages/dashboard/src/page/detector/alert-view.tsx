@@ -1,31 +1,38 @@
 import { roleText } from '@windlass/interfaces/role-text'
-import { useState } from 'preact/hooks'
 import type { ShownAlert } from '../../dashboard-state.ts'
-import { ask, type Refusal, useAnswer } from '../ask.ts'
+import { useAnswer } from '../ask.ts'
 import { newestBlocks } from '../chain/chain-findings.ts'
 import { AddressFacts } from '../chain/found-panel.tsx'
 import { useLive } from '../live-state.ts'
 import { Ago } from '../parts/ago.tsx'
 import { Hash } from '../parts/hash.tsx'
-import { Facts, Panel, ReadOnly } from '../parts/panel.tsx'
-import { Pending, Refused, Waiting } from '../parts/waiting.tsx'
+import { NoneInRelease } from '../parts/none-in-release.tsx'
+import { Facts, Panel } from '../parts/panel.tsx'
+import { Notice } from '../parts/prose.tsx'
+import { Pending, Waiting } from '../parts/waiting.tsx'
 import { linkTo } from '../route.ts'
 import { amountText, countText } from '../words.ts'
+import { LabelForm } from './label-form.tsx'
+import { whyUnread } from './open-alerts.ts'
 
 /** Shows one alert on its own. */
 export function AlertView({ component, hash }: { readonly component: string; readonly hash: string }) {
   const { detectors } = useLive().state
-  const alert = detectors?.find((one) => one.component === component)?.alerts.find((one) => one.hash === hash)
+  const detector = detectors?.find((one) => one.component === component)
+  const alert = detector?.alerts.find((one) => one.hash === hash)
+  const unread = detector && whyUnread(detector)
   const back = <a href={linkTo('detector')}>All alerts</a>
   return (
     <div class="view">
       <h1 class="title">Alert</h1>
       {detectors === undefined && <Pending>Asking the detector</Pending>}
-      {detectors && alert === undefined && <p>The detector no longer lists this alert. {back}</p>}
+      {detectors?.length === 0 && <NoneInRelease kind="detector" />}
+      <Notice tone="warn" text={unread} />
+      {Boolean(detectors?.length) && !alert && !unread && <p>The detector does not list this alert. {back}</p>}
       {alert && (
         <Panel title={`Severity: ${alert.severity}`} class="wide" aside={back}>
           <p class="text">{alert.explanation}</p>
-          {alert.nextStep !== undefined && <p class="notice text">{alert.nextStep}</p>}
+          <Notice tone="warn" text={alert.nextStep} />
           <AlertDetail alert={alert} component={component} />
         </Panel>
       )}
@@ -39,10 +46,10 @@ function AlertDetail({ alert, component }: { readonly alert: ShownAlert; readonl
   const { chains = [] } = useLive().state
   // A detector may follow public chains too, so only the nodes can tell whether the transaction is on one of ours.
   const asked = useAnswer('search', { text: hash }, (found) =>
-    found?.kind === 'transaction' ? undefined : newestBlocks(chains),
+    found && 'component' in found ? undefined : newestBlocks(chains),
   )
   const found = asked.state === 'answered' ? asked.answer : undefined
-  const chain = found?.kind === 'transaction' ? found.component : undefined
+  const chain = found && 'component' in found ? found.component : undefined
   const shown = (text: string) => <Hash hash={text} isLinked={chain !== undefined} />
   const subject = alert.isBlock
     ? { Block: shown(hash) }
@@ -66,21 +73,26 @@ function AlertDetail({ alert, component }: { readonly alert: ShownAlert; readonl
           Source: source,
         }}
       />
-      <Verdict alert={alert} component={component} />
+      <LabelForm alert={alert} component={component} />
       <OtherAlerts alert={alert} component={component} />
       <Waiting asked={asked}>
-        {() =>
-          chain === undefined ? (
-            <p class="faint">
-              This transaction is on no chain of this release{source !== undefined && `: it came from ${source}`}.
-            </p>
-          ) : (
+        {(answer) => {
+          if (answer.kind === 'block') return null
+          if (answer.kind === 'unknown') return <p class="faint text">{answer.reason}</p>
+          if (chain === undefined)
+            return (
+              <p class="faint">
+                This {alert.isBlock ? 'block' : 'transaction'} is on no chain of this release
+                {source !== undefined && `: it came from ${source}`}.
+              </p>
+            )
+          return (
             <>
               <AddressHistory title="The sender" address={from} chain={chain} />
               {to !== null && <AddressHistory title="The receiver" address={to} chain={chain} />}
             </>
           )
-        }
+        }}
       </Waiting>
     </div>
   )
@@ -126,47 +138,9 @@ function AddressHistory(options: { readonly title: string; readonly address: str
       <Waiting asked={asked}>
         {(found) => {
           if (found.kind === 'address') return <AddressFacts address={found.address} />
-          return <p class="faint">{found.kind === 'nothing' ? found.reason : 'This is no address of the chain.'}</p>
+          return <p class="faint">{'reason' in found ? found.reason : 'This is no address of the chain.'}</p>
         }}
       </Waiting>
     </details>
-  )
-}
-
-function Verdict({ alert, component }: { readonly alert: ShownAlert; readonly component: string }) {
-  const { hash, label } = alert
-  const allowsChanges = useLive().state.overview?.allowsChanges === true
-  const [refusal, setRefusal] = useState<Refusal>()
-  const [note, setNote] = useState('')
-  const button = (verdict: 'attack' | 'benign', text: string) => {
-    const say = () => {
-      setRefusal(undefined)
-      ask('label', { component, hash, label: verdict, note: note.trim() || undefined }).catch(setRefusal)
-    }
-    return (
-      <button type="button" disabled={!allowsChanges} aria-pressed={label === verdict} onClick={say}>
-        {text}
-      </button>
-    )
-  }
-  return (
-    <fieldset class="verdict">
-      <legend>Is it an attack? The detector learns from the answer.</legend>
-      <input
-        type="text"
-        aria-label="Why"
-        placeholder="Why (optional)"
-        maxLength={1_000}
-        value={note}
-        disabled={!allowsChanges}
-        onInput={({ currentTarget }) => setNote(currentTarget.value)}
-      />
-      <div class="buttons">
-        {button('attack', 'Confirm: an attack')}
-        {button('benign', 'Dismiss: harmless')}
-      </div>
-      {!allowsChanges && <ReadOnly />}
-      <Refused refusal={refusal} />
-    </fieldset>
   )
 }

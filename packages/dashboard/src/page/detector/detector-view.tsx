@@ -6,10 +6,13 @@ import type { DetectorState, ShownAlert } from '../../dashboard-state.ts'
 import { useLive } from '../live-state.ts'
 import { Ago } from '../parts/ago.tsx'
 import { LineChart } from '../parts/line-chart.tsx'
+import { NoneInRelease } from '../parts/none-in-release.tsx'
 import { Columns, Facts, Panel } from '../parts/panel.tsx'
+import { Notice } from '../parts/prose.tsx'
 import { Pending } from '../parts/waiting.tsx'
 import { countText, numberText } from '../words.ts'
 import { AlertItem } from './alert-item.tsx'
+import { whyUnread } from './open-alerts.ts'
 
 /** The alerts of all detectors of the release, and how well the detectors keep up. */
 export function DetectorView() {
@@ -18,15 +21,11 @@ export function DetectorView() {
     <div class="view">
       <h1 class="title">Detector</h1>
       {detectors === undefined && <Pending>Asking the detector</Pending>}
-      {detectors?.length === 0 && <p class="faint">This release has no detector.</p>}
-      {detectors?.map(({ silence, ...detector }) => (
+      {detectors?.length === 0 && <NoneInRelease kind="detector" />}
+      {detectors?.map((detector) => (
         <Fragment key={detector.component}>
-          {silence !== undefined && (
-            <Panel title={detector.component} class="wide">
-              <p class="notice warn text">{silence}</p>
-            </Panel>
-          )}
-          {(silence === undefined || detector.sources.length > 0) && <DetectorPanels detector={detector} />}
+          <AlertsPanel detector={detector} />
+          {(detector.silence === undefined || detector.sources.length > 0) && <DetectorPanels detector={detector} />}
         </Fragment>
       ))}
     </div>
@@ -70,13 +69,12 @@ function DetectorPanels({ detector }: { readonly detector: DetectorState }) {
     latest.reduce((sum, { transactionsPerSecond }) => sum + transactionsPerSecond, 0) / Math.max(1, latest.length)
   return (
     <>
-      <AlertsPanel detector={detector} />
       {limits && <LimitsPanel limits={limits} />}
       <Panel title="How it keeps up" aside={component}>
         <Facts
           facts={{
             Scored: countText(transactionsScored, 'transaction'),
-            'Alert budget': `${alertsToday} of ${alertsPerDay} a day`,
+            'Alert budget': `${alertsPerDay} a day${alertsToday > 0 ? `; at least ${numberText(alertsToday)} raised in the last 24 hours` : ''}`,
             Model:
               model === null ? (
                 'none yet: still learning'
@@ -128,7 +126,8 @@ const filters = { open: 'to be judged', settled: 'judged', all: 'all' } as const
 type Filter = keyof typeof filters
 
 function AlertsPanel({ detector }: { readonly detector: DetectorState }) {
-  const { component, alerts, alertsProblem, totalAlerts } = detector
+  const { component, alerts, totalAlerts } = detector
+  const unread = whyUnread(detector)
   const isOnly = useLive().state.detectors?.length === 1
   const [filter, setFilter] = useState<Filter>('open')
   const [most, setMost] = useState(pageSize)
@@ -154,8 +153,8 @@ function AlertsPanel({ detector }: { readonly detector: DetectorState }) {
           </label>
         ))}
       </fieldset>
-      {alertsProblem !== undefined && <p class="notice warn text">{alertsProblem}</p>}
-      {shown.length === 0 && alertsProblem === undefined && <p class="faint">None.</p>}
+      <Notice tone="warn" text={unread} />
+      {shown.length === 0 && unread === undefined && <p class="faint">None.</p>}
       <ul class="alerts" aria-label="Alerts">
         {shown.slice(0, most).map((alert) => (
           <AlertItem key={alert.hash} alert={alert} component={component} />

@@ -6,7 +6,9 @@ import { useLive } from '../live-state.ts'
 import { Mark, type Tone } from '../parts/mark.tsx'
 import { useNow } from '../parts/now.ts'
 import { Panel } from '../parts/panel.tsx'
+import { Notice, Prose } from '../parts/prose.tsx'
 import { Waiting } from '../parts/waiting.tsx'
+import { dateText } from '../words.ts'
 import { type Backdrop, TimeChart } from './time-chart.tsx'
 
 const spans = { '1 hour': 1, '6 hours': 6, '24 hours': 24, '7 days': 168 }
@@ -128,9 +130,7 @@ function EventsPanel({ report: { events, open, notes } }: { readonly report: Wat
   return (
     <Panel title="What has happened" class="wide">
       {open.map((title) => (
-        <p key={title} class="notice bad text">
-          Not over: {title}
-        </p>
+        <Notice key={title} tone="bad" text={`Not over: ${title}`} />
       ))}
       {events.length === 0 && <p class="faint">Nothing has happened in this time.</p>}
       <ol class="timeline">
@@ -142,10 +142,16 @@ function EventsPanel({ report: { events, open, notes } }: { readonly report: Wat
               <Mark tone={tones[severity]} label={severity} />
               <div class="text">
                 <time class="faint" dateTime={new Date(atMs).toISOString()}>
-                  {new Date(atMs).toLocaleString('en-GB')}
+                  {dateText(atMs)}
                 </time>
-                <p>{title}</p>
-                {text !== '' && <p class="faint">{text}</p>}
+                <p>
+                  <Prose text={title} />
+                </p>
+                {text !== '' && (
+                  <p class="faint">
+                    <Prose text={text} />
+                  </p>
+                )}
               </div>
             </li>
           ))}
@@ -159,7 +165,9 @@ function EventsPanel({ report: { events, open, notes } }: { readonly report: Wat
       )}
       <ul class="notes text">
         {notes.map((note) => (
-          <li key={note}>{note}</li>
+          <li key={note}>
+            <Prose text={note} />
+          </li>
         ))}
       </ul>
     </Panel>

@@ -4,12 +4,13 @@ import type { Component, Replica, Rollout, Use } from '../../dashboard-state.ts'
 import { ActionButton } from '../actions/action-dialog.tsx'
 import { useAnswer } from '../ask.ts'
 import { useLive } from '../live-state.ts'
-import { Age, Ago } from '../parts/ago.tsx'
+import { Age } from '../parts/ago.tsx'
 import { CopiedText } from '../parts/copied-text.tsx'
 import { Mark, type Tone, UseBar } from '../parts/mark.tsx'
 import { toneOf } from '../parts/reason.ts'
 import { bytesText, countText, cpuText } from '../words.ts'
 import { isPermanent, isStopped, isWhole, readyReplicas } from './component-state.ts'
+import { LastEnd } from './last-end.tsx'
 import { LogButton } from './log-button.tsx'
 
 const states: Readonly<Record<Replica['state'], { readonly tone: Tone; readonly word: string }>> = {
@@ -265,7 +266,7 @@ interface Troubled {
   readonly replica: Replica
 }
 
-/** Says below the row of a replica why it is not ready, or how its last run has ended. */
+/** Says below the row of a replica why it is not ready, and how its last run has ended. */
 function TroubleRow({ component, replica }: Troubled) {
   const { state, detail, restarts, lastEnd } = replica
   if (detail === undefined && (lastEnd === undefined || state !== 'ready')) return null
@@ -273,14 +274,10 @@ function TroubleRow({ component, replica }: Troubled) {
   return (
     <tr class="trouble">
       <td colSpan={7}>
+        <LastEnd replica={replica} />
         {reason}
         {lines.length > 0 && <pre>{lines.slice(-shownLines).join('\n')}</pre>}
         {reason && lines.length === 0 && restarts > 0 && <LastLines component={component} replica={replica} />}
-        {reason === undefined && lastEnd && (
-          <span class="faint">
-            Started again <Ago atMs={lastEnd.atMs} />: before, it {lastEnd.detail}
-          </span>
-        )}
       </td>
     </tr>
   )

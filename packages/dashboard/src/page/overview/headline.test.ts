@@ -15,7 +15,7 @@ test('does not say that a release serves whose adopted workloads are all scaled 
   }
   expect(headlineOf({ state: { overview }, problems: {} })).toEqual({
     tone: 'warn',
-    sentence: 'Release 1 runs no replicas, and has 1 problem.',
+    sentence: 'Degraded. Release 1 runs no replicas, and has 1 problem.',
   })
 })
 
@@ -32,5 +32,16 @@ test('names a workload that is down beside one that serves', () => {
     checks: [],
     components: [{ ...app, downWorkloads: ['api'] }],
   }
-  expect(headlineOf({ state: { overview }, problems: {} }).sentence).toBe('api does not serve; the rest runs.')
+  expect(headlineOf({ state: { overview }, problems: {} }).sentence).toBe(
+    'Unhealthy. api does not serve; the rest runs.',
+  )
+})
+
+test('does not call a stack healthy whose state can no longer be read', () => {
+  const nothing = { reasons: [], notes: [], checks: [], components: [] }
+  const overview: Overview = { target: 'simulated', allowsChanges: false, release: 1, state: 'healthy', ...nothing }
+  expect(headlineOf({ state: { overview }, problems: { overview: 'The cluster does not answer.' } })).toEqual({
+    tone: 'warn',
+    sentence: 'Unknown. The state could not be read.',
+  })
 })

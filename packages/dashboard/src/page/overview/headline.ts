@@ -1,17 +1,44 @@
-import type { Overview, Rollout } from '../../dashboard-state.ts'
+import type { Overview, Rollout, ShownAlert } from '../../dashboard-state.ts'
+import { isOpen, isSerious, whyUnread } from '../detector/open-alerts.ts'
 import type { Live } from '../live-state.ts'
 import type { Headline } from '../parts/mark.tsx'
-import { countText, listText } from '../words.ts'
+import { countText, listText, stoppedText } from '../words.ts'
 import { isPermanent, isStopped, readyReplicas } from './component-state.ts'
 
-/** Says what serves, and how many alerts wait for a person. */
+const stateWords = { healthy: 'Healthy', degraded: 'Degraded', unhealthy: 'Unhealthy', unknown: 'Unknown' } as const
+
+/** Says the state as `health` does, what serves, and how many alerts wait for a person. */
 export function headlineOf(live: Live): Headline {
+  const { overview, detectors = [] } = live.state
+  // What was read before may no longer be true.
+  if (live.problems.overview !== undefined) return { tone: 'warn', sentence: 'Unknown. The state could not be read.' }
   const { tone, sentence } = stateHeadline(live)
-  const alerts = live.state.detectors?.flatMap((detector) => detector.alerts) ?? []
-  const open = alerts.filter(({ label, isFromFile }) => label === undefined && !isFromFile).length
-  if (open === 0 || tone === 'busy') return { tone, sentence }
-  const count = `${countText(open, 'alert')} ${open === 1 ? 'is' : 'are'} open.`
-  return { tone: tone === 'good' ? 'warn' : tone, sentence: `${sentence} ${count}` }
+  if (overview === undefined || tone === 'busy') return { tone, sentence }
+  const open = detectors.flatMap(({ alerts }) => alerts).filter(isOpen)
+  const sentences = [
+    stateSentence(overview, tone),
+    sentence,
+    alertsSentence(open),
+    detectors.some(whyUnread) && !overview.isStopped && 'Not all alerts could be read.',
+  ]
+  return {
+    tone: tone === 'good' && open.some(isSerious) ? 'warn' : tone,
+    sentence: sentences.filter(Boolean).join(' '),
+  }
+}
+
+/** A place that has never had a release has no state, and neither has one that is still being checked. */
+function stateSentence(overview: Overview, tone: Headline['tone']): string | undefined {
+  const { state } = overview
+  if (overview.isStopped) return 'Stopped.'
+  return tone === 'idle' || state === 'reading' || state === 'checking' ? undefined : `${stateWords[state]}.`
+}
+
+function alertsSentence(open: readonly ShownAlert[]): string | undefined {
+  if (open.length === 0) return undefined
+  if (open.length === 1) return `1 ${open[0]?.severity} alert is open.`
+  const serious = open.filter(isSerious).length
+  return `${countText(open.length, 'alert')} are open${serious > 0 ? `, ${serious} of them high or critical` : ''}.`
 }
 
 function stateHeadline({ state: { overview, rollout, actions = [] } }: Live): Headline {
@@ -42,15 +69,18 @@ function releaseHeadline(overview: Overview, rollout: Rollout | null | undefined
   // The overview is from before the release ended, or the progress from before it began.
   if (overview.isChanging && rollout?.state !== 'abandoned')
     return { tone: 'busy', sentence: 'The release is changing. Checking what runs …' }
+  if (overview.isStopped) return { tone: 'idle', sentence: 'Nothing runs, and the data is kept.' }
   if (release === undefined && overview.components.length === 0 && state !== 'unknown')
     return { tone: 'idle', sentence: 'Nothing runs here yet.' }
   const problems = countText(reasons.length, 'problem')
   const name = release === undefined ? 'The release' : `Release ${release}`
   const outage = outageSentence(overview)
+  const stopped = stoppedReplicas(overview)
   switch (state) {
     case 'healthy':
       // A component that was stopped on purpose is no problem for `health`.
       if (outage) return { tone: 'warn', sentence: outage }
+      if (stopped.length > 0) return { tone: 'warn', sentence: `${name} serves, but ${stoppedText(stopped)}.` }
       if (overview.hasOpenChecks) return { tone: 'warn', sentence: `${name} serves, but is not verified.` }
       return {
         tone: 'good',
@@ -70,7 +100,7 @@ function releaseHeadline(overview: Overview, rollout: Rollout | null | undefined
     case 'unhealthy':
       return { tone: 'bad', sentence: outage ?? `${name} runs, but has ${problems}.` }
     case 'unknown':
-      return { tone: 'warn', sentence: 'Nothing is known to be wrong, but not everything could be seen.' }
+      return { tone: 'warn', sentence: 'No problem was found, but not everything could be seen.' }
   }
 }
 
@@ -111,10 +141,13 @@ function outageSentence({ components }: Overview): string | undefined {
   const down = permanent.filter((one) => !one.replicas.some(({ state }) => state === 'ready' || state === 'unknown'))
   const all = permanent.flatMap((one) => (down.includes(one) ? one.name : (one.downWorkloads ?? [])))
   if (all.length === 0) return undefined
-  const [isOne, names] = [all.length === 1, listText(all)]
   const rest = down.length < permanent.length ? '; the rest runs' : ''
-  if (all.length === down.length && down.every(isStopped)) return `${names} ${isOne ? 'is' : 'are'} stopped${rest}.`
-  return `${names} ${isOne ? 'does' : 'do'} not serve${rest}.`
+  if (all.length === down.length && down.every(isStopped)) return `${stoppedText(all)}${rest}.`
+  return `${listText(all)} ${all.length === 1 ? 'does' : 'do'} not serve${rest}.`
+}
+
+function stoppedReplicas({ components }: Overview): readonly string[] {
+  return components.flatMap(({ replicas }) => replicas).flatMap(({ name, state }) => (state === 'stopped' ? name : []))
 }
 
 function servingSentence({ state, components }: Overview): string {

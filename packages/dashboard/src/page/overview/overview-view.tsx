@@ -1,15 +1,18 @@
 import { useMemo } from 'preact/hooks'
 import type { Chain, DetectorState, Traffic } from '../../dashboard-state.ts'
+import { ResultNotice } from '../actions/result-notice.tsx'
 import { useAnswer } from '../ask.ts'
 import { BlockGrid } from '../chain/block-grid.tsx'
 import { chainFindings } from '../chain/chain-findings.ts'
 import { AlertItem, byUrgency } from '../detector/alert-item.tsx'
+import { whyUnread } from '../detector/open-alerts.ts'
 import { type Backdrop, TimeChart } from '../events/time-chart.tsx'
 import { useLive } from '../live-state.ts'
 import { BuildPanel } from '../parts/build-panel.tsx'
 import { CopiedText } from '../parts/copied-text.tsx'
 import { Mark } from '../parts/mark.tsx'
 import { Facts, Panel } from '../parts/panel.tsx'
+import { Notice, Prose } from '../parts/prose.tsx'
 import { Pending } from '../parts/waiting.tsx'
 import { ActionsPanel } from '../releases/actions-panel.tsx'
 import { linkTo } from '../route.ts'
@@ -30,6 +33,8 @@ export function OverviewView() {
   const isRunning = rollout?.state === 'running'
   const { deploy } = overview
   const failed = deploy && !isRunning ? undefined : standingFailure(rollout, overview)
+  // That a release was verified says nothing about a stack that is stopped.
+  const isSettled = !isRunning && !deploy && failed === undefined && !overview.isStopped
   // One that did not succeed stays until something else has happened.
   const current = actions.filter(
     ({ status, createdAtMs }, index) =>
@@ -38,6 +43,7 @@ export function OverviewView() {
   return (
     <div class="view">
       <HeadlineBanner overview={overview} failed={failed} />
+      <ResultNotice />
       {deploy?.build && <BuildPanel build={deploy.build} />}
       {!isRunning && !deploy?.isRunning && <EditsNotice />}
       <ClustersPanel />
@@ -59,14 +65,15 @@ export function OverviewView() {
       <BackupsPanel />
       <DrillsPanel />
       {chains.length > 0 && overview.isChanging !== true && <WalletPanels />}
-      {rollout != null && !isRunning && !deploy && failed === undefined && <RolloutPanel rollout={rollout} />}
+      {rollout != null && isSettled && <RolloutPanel rollout={rollout} />}
     </div>
   )
 }
 
 function AlertsPanel({ detector, isOnly }: { readonly detector: DetectorState; readonly isOnly: boolean }) {
-  const { component, alerts, silence, alertsProblem: problem = silence } = detector
-  const isStarting = useLive().state.overview?.isChanging === true && problem !== undefined && problem === silence
+  const { component, alerts, silence } = detector
+  const problem = whyUnread(detector)
+  const isStarting = useLive().state.overview?.isChanging === true && silence !== undefined
   return (
     <Panel
       title={isOnly ? 'Alerts' : `Alerts of ${component}`}
@@ -74,7 +81,7 @@ function AlertsPanel({ detector, isOnly }: { readonly detector: DetectorState; r
       aside={<a href={linkTo('detector')}>All alerts</a>}
     >
       {isStarting && <p class="faint">The detector does not answer yet.</p>}
-      {!isStarting && problem !== undefined && <p class="notice warn text">{problem}</p>}
+      {!isStarting && <Notice tone="warn" text={problem} />}
       {problem === undefined && alerts.length === 0 && <p class="faint">No alert yet.</p>}
       <ul class="alerts" aria-label="Alerts">
         {alerts
@@ -97,7 +104,10 @@ function ChainPanel({ chain, isOnly }: { readonly chain: Chain; readonly isOnly:
       aside={<a href={linkTo('chain')}>Blocks and nodes</a>}
     >
       <p class="finding">
-        <Mark tone={tone} /> {sentence}
+        <Mark tone={tone} />{' '}
+        <span class="text">
+          <Prose text={sentence} />
+        </span>
       </p>
       <BlockGrid chain={chain} most={shownNodes} />
     </Panel>

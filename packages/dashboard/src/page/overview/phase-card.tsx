@@ -1,5 +1,6 @@
 import type { ComponentProgress, OperationProgress, Phase, StepState } from '../../dashboard-state.ts'
 import { Mark, type Tone } from '../parts/mark.tsx'
+import { Prose } from '../parts/prose.tsx'
 import { countText, listText } from '../words.ts'
 
 const tones: Readonly<Record<StepState, Tone>> = {
@@ -78,7 +79,11 @@ function OperationItem({ operation }: { readonly operation: OperationProgress })
       <span class="text">
         {reason}
         {state === 'waiting' && ' '}
-        {waiting !== undefined && <span class={state === 'waiting' ? 'faint' : 'wait'}>{inLines(waiting)}</span>}
+        {waiting !== undefined && (
+          <span class={state === 'waiting' ? 'faint' : 'wait'}>
+            <Prose text={inLines(waiting)} />
+          </span>
+        )}
       </span>
     </li>
   )

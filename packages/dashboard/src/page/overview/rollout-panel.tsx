@@ -6,6 +6,7 @@ import { Ago, Elapsed } from '../parts/ago.tsx'
 import { CommitLine } from '../parts/commit-line.tsx'
 import { Mark } from '../parts/mark.tsx'
 import { Panel, ReadOnly } from '../parts/panel.tsx'
+import { Prose } from '../parts/prose.tsx'
 import { Refused } from '../parts/waiting.tsx'
 
 import { durationText } from '../words.ts'
@@ -94,7 +95,9 @@ function StepNotice({ release, step }: { readonly release: number; readonly step
   return (
     <div class="notice">
       <h3>{step.component} is being tried</h3>
-      <p class="text">{step.reason.replaceAll('`', '')}</p>
+      <p class="text">
+        <Prose text={step.reason} />
+      </p>
       <div class="buttons">
         {button('promote', 'Promote: go on to the next step')}
         {button('abort', 'Abort: back to the old version')}

@@ -1,4 +1,4 @@
-import { ageText, durationText } from '../words.ts'
+import { ageText, dateText, durationText } from '../words.ts'
 import { useNow } from './now.ts'
 
 /** How long ago something was: `5 min ago`; the exact time when pointed at. */
@@ -18,9 +18,8 @@ export function Elapsed({ sinceMs }: { readonly sinceMs: number }) {
 }
 
 function Moment({ atMs, text }: { readonly atMs: number; readonly text: string }) {
-  const date = new Date(atMs)
   return (
-    <time dateTime={date.toISOString()} title={date.toLocaleString()}>
+    <time dateTime={new Date(atMs).toISOString()} title={dateText(atMs)}>
       {text}
     </time>
   )

@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import type { Asked, Refusal } from '../ask.ts'
+import { Prose } from './prose.tsx'
 
 /** The answer once it is there; until then, that it is being looked for; or why there is none. */
 export function Waiting<Answer>(options: {
@@ -24,8 +25,14 @@ export function Refused({ refusal }: { readonly refusal: Refusal | undefined }) 
   if (refusal === undefined) return null
   return (
     <div class="notice bad" role="alert">
-      <p class="text">{refusal.message}</p>
-      {refusal.hint !== undefined && <p>{refusal.hint}</p>}
+      <p class="text">
+        <Prose text={refusal.message} />
+      </p>
+      {refusal.hint !== undefined && (
+        <p class="text">
+          <Prose text={refusal.hint} />
+        </p>
+      )}
     </div>
   )
 }

@@ -2,6 +2,7 @@ import type { ActionRow, StepState } from '../../dashboard-state.ts'
 import { Ago } from '../parts/ago.tsx'
 import { Mark, MarkedItem, type Tone } from '../parts/mark.tsx'
 import { Panel } from '../parts/panel.tsx'
+import { Prose } from '../parts/prose.tsx'
 import { durationText } from '../words.ts'
 
 const tones: Readonly<Record<ActionRow['status'] | StepState, Tone>> = {
@@ -42,7 +43,11 @@ function ActionItem({ action }: { readonly action: ActionRow }) {
         </p>
         {action.testRequests !== undefined && <p class="text">{action.testRequests}</p>}
         <p class="faint text">{by}</p>
-        {paragraph !== undefined && <p class="text">{paragraph}</p>}
+        {paragraph !== undefined && (
+          <p class="text">
+            <Prose text={paragraph} />
+          </p>
+        )}
         <details open={status === 'running'}>
           <summary>
             {steps.filter(({ state }) => state === 'done').length} of {steps.length} steps done

@@ -41,6 +41,7 @@ function Detail(options: {
         // Its evidence follows. What to do next depends on what runs now.
         <FailureNotice
           release={now.release}
+          atMs={now.finishedAtMs}
           failure={{ ...now.failure, hasEvidence: false, steps: options.live === undefined ? [] : now.failure.steps }}
         />
       )}

@@ -9,6 +9,7 @@ import { BuildPanel } from '../parts/build-panel.tsx'
 import { CommitLine } from '../parts/commit-line.tsx'
 import { Mark, type Tone } from '../parts/mark.tsx'
 import { Panel } from '../parts/panel.tsx'
+import { Prose } from '../parts/prose.tsx'
 import { Waiting } from '../parts/waiting.tsx'
 import { linkTo } from '../route.ts'
 import { countText, durationText } from '../words.ts'
@@ -17,14 +18,18 @@ import { FieldTable } from './planned-components.tsx'
 import { ReleasePanel } from './release-panel.tsx'
 
 /** The timeline of releases; with one number that release, with two their difference. */
-export function ReleasesView({ numbers }: { readonly numbers: readonly number[] }) {
+export function ReleasesView({ wanted }: { readonly wanted: readonly string[] }) {
   const { releases, overview, actions = [] } = useLive().state
-  const [first, second] = numbers
+  const invalid = wanted.find((text) => !/^[1-9]\d{0,8}$/.test(text))
+  const [first, second] = invalid === undefined ? wanted.map(Number) : []
   const current = overview?.deploy?.build
   const earlier = overview?.builds?.filter(({ startedAtMs }) => startedAtMs !== current?.startedAtMs) ?? []
   return (
     <div class="view">
       <h1 class="title">Releases</h1>
+      {invalid !== undefined && (
+        <p class="notice warn text">{invalid} is not the number of a release. Choose one below.</p>
+      )}
       {first !== undefined && second === undefined && <ReleasePanel key={first} number={first} />}
       {first !== undefined && second !== undefined && <ComparisonPanel from={first} to={second} />}
       {current && <BuildPanel build={current} />}
@@ -162,7 +167,7 @@ function FailureText({ text }: { readonly text: string }) {
           <pre key={part}>{part.replaceAll(/^ {2}/gm, '').trimEnd()}</pre>
         ) : (
           <p key={part} class="text">
-            {part.trim()}
+            <Prose text={part.trim()} />
           </p>
         ),
       )}

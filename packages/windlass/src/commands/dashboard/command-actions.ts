@@ -2,14 +2,16 @@ import { createHash } from 'node:crypto'
 import type { Action, PlannedChange } from '@windlass/dashboard/answers'
 import type { Task } from '@windlass/dashboard/dashboard-state'
 import { plannedComponents } from '@windlass/dashboard/read-releases'
-import { CodedError } from '@windlass/errors/coded-error'
+import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import type { RunnablePlan } from '@windlass/rollout/action-operation'
+import { consentsAmong, flagOf } from '@windlass/rollout/consent'
 import type { PlanDescription } from '@windlass/rollout/describe-plan'
 import { readHistory } from '@windlass/rollout/history'
 import { releaseChanges } from '@windlass/rollout/release-changes'
+import { isRisk } from '@windlass/rollout/unverified'
 import type { RecordStore } from '@windlass/target/record-store'
 import { type CommandContext, type CommandResult, exitCode } from '../../command.ts'
-import { errorLines } from '../../error-report.ts'
+import { aboutRelease, errorLines } from '../../error-report.ts'
 import type { RunningFlags } from '../../load/running-release.ts'
 import { withVerdictShown } from '../../reporters/verdict-report.ts'
 
@@ -35,6 +37,7 @@ export class CommandActions implements AsyncDisposable {
   readonly #context: CommandContext
   readonly #words: (command: string) => string
   readonly #records: RecordStore
+  readonly #say: (lines: readonly string[]) => void
   #task: Task | null = null
   #running: Promise<void> = Promise.resolve()
 
@@ -43,6 +46,7 @@ export class CommandActions implements AsyncDisposable {
     this.#flags = flags
     this.#context = { ...context, format: 'text', terminal: silentTerminal(context) }
     this.#words = words
+    this.#say = (lines) => context.terminal.stderr.write(`${lines.join('\n')}\n`)
   }
 
   get task(): Task | null {
@@ -54,7 +58,7 @@ export class CommandActions implements AsyncDisposable {
     const command = this.#words(commandOf(action))
     const look = looks[action.kind]
     if (look !== undefined) return { ...nothingPlanned, headline: look, command }
-    const { actionPlan, releasePlan: plan } = await this.#execute(action, true)
+    const { actionPlan, releasePlan: plan } = await this.#dryRun(action)
     if (actionPlan !== undefined) return { ...plannedAction(actionPlan), command }
     if (plan === undefined) throw new Error(`The dry run of \`${command}\` returned no plan.`)
     const { headline, empty, obstacles, warnings, safety } = plan
@@ -62,7 +66,9 @@ export class CommandActions implements AsyncDisposable {
       headline,
       summary: 'release' in action ? await this.#changesOfRollback(action.release, plan) : undefined,
       isEmpty: empty,
-      obstacles: obstacles.map(({ why, hint }) => `${why}. ${hint}`),
+      obstacles: obstacles.map(({ why, hint }) =>
+        this.#followable(aboutRelease(`${why}. ${hint}`, this.#words), action),
+      ),
       warnings,
       safety,
       components: plannedComponents(plan),
@@ -89,13 +95,7 @@ export class CommandActions implements AsyncDisposable {
       this.#task = null
       throw error
     }
-    this.#running = this.#execute(action, false)
-      .then((result) => withVerdictShown(result, this.#words))
-      .then(
-        ({ exitCode: code, lines }) =>
-          this.#end(task, { isGood: code === exitCode.done || action.kind === 'diagnose', lines }),
-        (error) => this.#end(task, { isGood: false, lines: errorLines(error) }),
-      )
+    this.#running = this.#run(action, task)
   }
 
   /** Throws `WINDLASS_PAGE_READ_ONLY`. */
@@ -120,8 +120,42 @@ export class CommandActions implements AsyncDisposable {
     return destination && releaseChanges({ ...destination, number, operations: changes }, releases)
   }
 
-  #end(task: Task, outcome: NonNullable<Task['outcome']>): void {
-    this.#task = { ...task, outcome }
+  /** Runs an action and keeps its outcome. Ctrl-C also ends the page, so the terminal then says what has become of it. */
+  async #run(action: Action, task: Task): Promise<void> {
+    const { drain } = this.#context.interruption
+    const sayInterrupted = () => this.#say([`interrupting \`${task.what}\`, which the page has started`])
+    drain.addEventListener('abort', sayInterrupted, { once: true })
+    const outcome = await this.#execute(action, false)
+      .then((result) => ({
+        news: newsOf(action, result),
+        lines: withVerdictShown(result, this.#words).lines,
+        isAdvice: action.kind === 'diagnose',
+      }))
+      .catch((error: unknown) => ({ news: 'bad' as const, lines: errorLines(error), isAdvice: true }))
+    drain.removeEventListener('abort', sayInterrupted)
+    const lines = this.#followable(outcome.lines.join('\n'), action).split('\n')
+    this.#task = { ...task, outcome: { ...outcome, lines, endedAtMs: Date.now() } }
+    if (drain.aborted) this.#say(outcome.lines)
+  }
+
+  /** The page cannot give a consent, so advice to pass one gets the whole command. */
+  #followable(advice: string, action: Action): string {
+    const passed = advice.match(/\bpass `?--.*/gi)?.flatMap((rest) => rest.match(/--[a-z-]+/g) ?? []) ?? []
+    const flags = consentsAmong(passed).map(flagOf)
+    if (flags.length === 0) return advice
+    const command = [this.#words(commandOf(action)), ...flags].join(' ')
+    return `${advice}\nOnly the command line accepts this risk: \`${command}\``
+  }
+
+  /** Runs the dry run of an action. Its refusal has advice that can be followed from the page. */
+  async #dryRun(action: Action): Promise<CommandResult> {
+    try {
+      return await this.#execute(action, true)
+    } catch (error) {
+      if (!isCodedError(error) || error.hint === undefined) throw error
+      const hint = this.#followable(aboutRelease(error.hint, this.#words), action)
+      throw new CodedError(error.code, error.message, { hint, details: error.details, cause: error.cause })
+    }
   }
 
   /** Loads the command only now, so that `windlass up` does not load all of them before it deploys. */
@@ -135,9 +169,8 @@ export class CommandActions implements AsyncDisposable {
         return rollback({ ...running, ...careful, release: action.release, dryRun }, context)
       }
       case 'scale': {
-        const { set } = await import('../set.ts')
-        const { component, replicas } = action
-        return set({ ...running, changes: [{ kind: 'replicas', component, replicas }], dryRun }, context)
+        const { setReplicas } = await import('../set.ts')
+        return setReplicas({ ...running, component: action.component, count: action.replicas, dryRun }, context)
       }
       case 'restart': {
         const { restart } = await import('../restart.ts')
@@ -177,6 +210,13 @@ const nothingPlanned = {
 const looks: Partial<Record<Action['kind'], string>> = {
   verify: 'Runs every gate again, as at the end of a deploy. Nothing that runs is changed.',
   diagnose: 'Looks for problems, and says what to do about each. Nothing is changed.',
+}
+
+/** A command that has worked may still have bad news. `diagnose` fails if the stack is degraded. */
+function newsOf({ kind }: Action, { exitCode: code, verdict }: CommandResult): NonNullable<Task['outcome']>['news'] {
+  if (kind === 'diagnose' && code === exitCode.failed) return 'warn'
+  if (code !== exitCode.done || verdict?.outcome === 'failed') return 'bad'
+  return verdict?.unverified.some(isRisk) ? 'warn' : 'good'
 }
 
 /** Describes the plan of a change that makes no release. */

@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs'
 import { dirname, relative, resolve } from 'node:path'
 import type { Answers } from '@windlass/dashboard/answers'
+import type { AskDetector } from '@windlass/dashboard/detector-reader'
 import { releaseSource } from '@windlass/dashboard/release-source'
 import { startDashboard } from '@windlass/dashboard/start-dashboard'
 import { isCodedError } from '@windlass/errors/coded-error'
-import type { CallRequest } from '@windlass/interfaces/caller'
 import { findPortHolder } from '@windlass/local/port-holder'
 import { writeDecision } from '@windlass/rollout/traffic-decision'
 import type { Stack } from '@windlass/stack/stack'
@@ -54,9 +54,9 @@ export async function servePage(options: {
     return commandWords(selected, undefined, context).windlass(command)
   }
   const actions = new CommandActions({ flags, context, words, records: target.records })
-  const askDetector = (component: string, request: CallRequest, ended: AbortSignal) => {
+  const askDetector: AskDetector = ({ component, ordinal, name }, request, ended) => {
     const headers = { ...authorization, 'content-type': 'application/json' }
-    return callDetector({ target, component, signal: ended, request: { ...request, headers } })
+    return callDetector({ target, component, ordinal, name, signal: ended, request: { ...request, headers } })
   }
   const source = releaseSource({
     target,
@@ -68,6 +68,7 @@ export async function servePage(options: {
     allowsChanges: flags.allowChanges,
     task: async () => actions.task,
     askDetector,
+    refuseUnlessAllowed: () => actions.refuseUnlessAllowed(),
     answers: {
       plan: (action) => actions.plan(action),
       run: ({ action, plan }) => actions.start(action, plan),
@@ -76,10 +77,6 @@ export async function servePage(options: {
       async decide(decision, ended) {
         actions.refuseUnlessAllowed()
         await writeDecision({ records: target.records, signal: ended }, { ...decision, by: currentUser() })
-      },
-      async label({ component, ...label }, ended) {
-        actions.refuseUnlessAllowed()
-        await askDetector(component, { method: 'POST', path: '/api/v1/labels', body: JSON.stringify(label) }, ended)
       },
       async access(_, ended) {
         const running = isLocal ? await runningStack(target.records, ended) : undefined
