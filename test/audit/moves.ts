@@ -104,8 +104,8 @@ export const moves = {
   'redirecting-api': { ...success, play: deploy('api', 'redirect') },
   'crashing-api': { ...rollback, play: deploy('api', 'crash') },
   'deaf-api': {
-    // A route that only falls silent leaves the release not verified.
-    expects: ['is rolled back', 'succeeds'],
+    // A route that only falls silent fails the release, which stays.
+    expects: ['is rolled back', 'fails'],
     leaves: 'either',
     play: deploy('api', 'deaf'),
   },

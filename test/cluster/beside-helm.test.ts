@@ -55,7 +55,7 @@ test('a deploy ends the pause of 0.5.0, and the strategy that a killed rollback 
     await run('patch', 'deployment/api', '--field-manager=windlass', '--patch', JSON.stringify({ metadata, spec }))
     await place.ends(0, 'deploy', ...flags)
     expect([await field('.spec.paused'), await field('..maxUnavailable')]).toEqual(['', '25%'])
-    expect((await place.ends(0, 'deploy')).stdout).toContain('nothing to do')
+    expect((await place.ends(0, 'deploy', '--reuse-values')).stdout).toContain('nothing to do')
   }
 })
 
@@ -72,7 +72,7 @@ test('a release passes beside an autoscaler, keeps a hot fix, and records its --
   const { stdout, stderr } = await place.ends(0, 'deploy', '--set', 'status=201,token=hunter2', '--observe', '10')
   expect(await field('.spec.replicas')).toBe('2')
   expect(await field('..env[*].value')).toBe('8080 201 off')
-  const planned = await place.ends(0, 'plan', '--json')
+  const planned = await place.ends(0, 'plan', '--json', '--reuse-values')
   expect(planned.stderr).toContain('keeps the values of an earlier --set: status, token')
   expect(JSON.stringify([stdout, stderr, planned, await place.json('history', '2')])).not.toContain('hunter2')
 

@@ -51,7 +51,8 @@ test('the values of a deploy that was killed in its migration are kept, until th
   await expect.poll(() => run('get', 'jobs', '--output=name')).toContain('migrate')
   command.signal('SIGKILL')
   await command.ended
-  const continued = await deploy({ version: 'v1', env: { LOG: 'debug' } })
+  expect((await place.ends(64, 'deploy')).stderr).toMatch(/--reuse-values.+--reset-values/)
+  const continued = await deploy({ version: 'v1', env: { LOG: 'debug' } }, '--reuse-values')
   expect(continued.stderr).toContain('keeps the values of an earlier --set: secrets.token, version, migrationSeconds')
   expect(await field('deployment/api', '..env[*].value')).toBe('v3 debug')
   expect(await field('jobs', '..env[*].value')).not.toContain('v2')

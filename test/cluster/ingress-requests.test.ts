@@ -88,12 +88,12 @@ test('the Ingress of adopted manifests is tested, and a release that breaks it i
 
   routeTo('http', null)
   const lost = { what: expect.stringContaining(`https://${host}/ no longer works`) }
-  expect(await deploy(place)).toMatchObject({ outcome: 'not-verified', unverified: [lost] })
+  expect(await deploy(place)).toMatchObject({ outcome: 'failed', unverified: [lost] })
   routeTo('http')
   expect(await deploy(place)).toMatchObject({ outcome: 'verified' })
 })
 
-test('a release that deletes the Ingress with the certificate of another one is not verified', async () => {
+test('a release that deletes the Ingress with the certificate of another one fails', async () => {
   const host = 'shared.requests.test'
   const entry = { ...gatewayTo('other.requests.test'), form: 'ingress' }
   const edge = { kind: 'manifests', path: 'edge.yaml', needs: ['api'], phase: 'edge' }
@@ -114,7 +114,7 @@ test('a release that deletes the Ingress with the certificate of another one is 
   await expect.poll(shopClient(`http://${await traefikAddress()}`, host).status).toBe(200)
 
   const lost = { what: expect.stringContaining(`https://${host}/ no longer works`) }
-  expect(await deployEdge(ingress('shop', '/'))).toMatchObject({ outcome: 'not-verified', unverified: [lost] })
+  expect(await deployEdge(ingress('shop', '/'))).toMatchObject({ outcome: 'failed', unverified: [lost] })
   expect(await deployEdge(ingress('shop', '/', 'certificate'))).toMatchObject({ outcome: 'verified' })
   expect(await deployEdge(other, ingress('shop', '/'))).toMatchObject({ outcome: 'verified' })
 })

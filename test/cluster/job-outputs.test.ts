@@ -1,3 +1,5 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { CommandPlace } from './harness/command-place.ts'
 import { kubectl } from './harness/kubectl.ts'
@@ -25,17 +27,18 @@ test('a rollback does not run a job with outputs again, but a restart does', { t
   await using place = await CommandPlace.make({ stack: { components: { contracts, indexer } } })
   await place.ends(0, 'deploy')
   place.write({ contracts: running('throw new Error("no " + "funds")') })
-  expect((await place.ends(3, 'deploy')).stdout).toContain('Error: no funds')
+  expect((await place.ends(3, 'deploy', '--yes')).stdout).toContain('Error: no funds')
   place.write()
   expect((await place.ends(0, 'deploy')).stdout).toContain('nothing to do')
 
   place.write({ contracts: { env: { VERSION: '2' } } })
-  await place.ends(0, 'deploy')
+  await place.ends(64, 'deploy')
+  await place.ends(0, 'deploy', '--yes')
   await place.ends(0, 'rollback')
   place.write()
   expect((await place.ends(0, 'deploy')).stdout).toContain('nothing to do')
   await kubectl(place.namespace, 'delete', 'jobs', '--all')
-  expect((await place.ends(0, 'deploy')).stderr).toContain('contracts is put back without running again')
+  expect((await place.ends(0, 'deploy')).stderr).toContain('contracts keeps its outputs, and does not run again')
   await place.ends(0, 'health')
 
   await place.ends(0, 'restart', 'contracts')
@@ -70,6 +73,34 @@ test('renamed components keep their pods and outputs, and outputs outlive the po
   const { outputs } = await place.json<{ outputs: readonly { text: string }[] }>('history')
   expect(outputs).toHaveLength(2)
   expect((await place.ends(0, 'plan')).stdout).toContain(outputs[1]?.text.replace('address=', ''))
+})
+
+test('a finished job does not run again for a new secret or after down, unless its data is gone', async () => {
+  const store = { ...indexer, kind: 'database', env: {}, storage: { size: '16Mi' } }
+  const pay = { ...running('0'), kind: 'job', needs: ['store'], secretEnv: { KEY: { from: 'file', path: 'key' } } }
+  await using place = await CommandPlace.make({ stack: { components: { store, pay, contracts, indexer } } })
+  const runs = async () => (await kubectl(place.namespace, 'get', 'jobs', '-o=jsonpath={..succeeded}')).trim()
+  const given = () => kubectl(place.namespace, 'get', 'deployments', '-o=jsonpath={..env[?(@.name=="GIVEN")].value}')
+  const deployWith = (key: string, code: number, ...flags: string[]) => {
+    writeFileSync(join(place.directory, 'key'), key)
+    return place.ends(code, 'deploy', ...flags)
+  }
+  await deployWith('first', 0)
+  const address = await given()
+  expect(await runs()).toBe('1 1')
+  await deployWith('second', 0)
+  expect(await runs()).toBe('1')
+  await place.ends(0, 'down', '--yes')
+  await deployWith('second', 0)
+  expect([await runs(), await given()]).toEqual(['', address])
+  await place.ends(0, 'restart', 'pay')
+  expect(await runs()).toBe('1')
+
+  await place.ends(0, 'down', '--yes')
+  await kubectl(place.namespace, 'delete', 'pvc', '--all')
+  expect((await deployWith('second', 1)).stderr).toContain('--accept-new-data')
+  await deployWith('second', 0, '--accept-new-data')
+  expect([await runs(), await given()]).toEqual(['1', address])
 })
 
 test('a scheduled job gets a note until it has run, and a missing image fails its release', async () => {

@@ -117,11 +117,11 @@ describe('an adopted workload', () => {
     expect(stdout).toMatch(/^report +CronJob +tree /m)
   })
 
-  test('is not verified with a changed ConfigMap or Secret until it restarts', async () => {
+  test('fails with changed variables in a ConfigMap or Secret, and is verified once it has restarted', async () => {
     writeTree('', 'welcome')
-    const { stdout } = await place.ends(1, 'deploy', '--strict')
-    expect(stdout).toMatch(/^not verified: ConfigMap settings has changed since the start of api-/m)
-    expect(stdout).toMatch(/^not verified: Secret login has changed since the start of api-/m)
+    const { stdout } = await place.ends(1, 'deploy')
+    expect(stdout).toMatch(/^failed: ConfigMap settings has changed since the start of api-/m)
+    expect(stdout).toMatch(/^failed: Secret login has changed since the start of api-/m)
     await place.ends(1, 'verify', '--strict')
     await place.ends(0, 'restart', 'tree')
     await place.ends(0, 'verify', '--strict')

@@ -23,6 +23,6 @@ test('abbfc6c2: a rollback ends the hold of a killed deploy, and a deploy then k
 
   await project.done('rollback', '1', '--yes')
   expect([await field('..env[*].value'), await field('.spec.minReadySeconds')]).toEqual(['two kept', ''])
-  await project.done('deploy', '--yes')
+  await project.done('deploy', '--yes', '--reuse-values')
   expect(await field('..env[*].value')).toBe('two kept')
 })

@@ -61,16 +61,16 @@ test('a rollback to outputs from before a loss is not verified, and one to later
   await windlass('start api')
   await windlass('deploy')
   await windlass('restart contracts')
-  expect(await windlass('deploy')).toMatch(/^0 .*address: 2.*is verified/s)
+  expect(await windlass('deploy --yes')).toMatch(/^0 .*address: 2.*is verified/s)
 
   const outdated = /not verified: the outputs of contracts .* from before api lost its data.* deploy`/
   expect(await windlass('rollback 2 --dry-run')).toContain('from before a reset or loss of data')
-  expect(await windlass('rollback 2')).toMatch(outdated)
+  expect(await windlass('rollback 2 --yes')).toMatch(outdated)
   expect(await windlass('status')).toMatch(outdated)
-  expect(await windlass('deploy')).toMatch(/^0 .*address: 2.*is verified/s)
+  expect(await windlass('deploy --yes')).toMatch(/^0 .*address: 2.*is verified/s)
 
   await windlass('restart contracts')
-  expect(await windlass('deploy')).toMatch(/^0 .*address: 3.*is verified/s)
+  expect(await windlass('deploy --yes')).toMatch(/^0 .*address: 3.*is verified/s)
   expect(await windlass('rollback --dry-run')).not.toContain('from before a reset')
   expect(await windlass('rollback')).toMatch(/^0 .*is verified/s)
 })
@@ -90,8 +90,8 @@ test('after data was deleted while the stack was down, no program starts with th
   expect(await windlass('plan')).not.toContain('runs again')
   rmSync(join(place.home, 'data', 'api-0'), { recursive: true })
 
-  expect(await windlass('plan')).toContain('contracts runs again')
-  expect(await windlass('deploy')).toMatch(/^0 .*address: 2/s)
+  expect(await windlass('plan --accept-new-data')).toContain('contracts runs again')
+  expect(await windlass('deploy --accept-new-data')).toMatch(/^0 .*address: 2/s)
   expect([place.read('seed.log'), place.read('user.log')]).toEqual(['1\n2\n', '1\n2\n'])
 })
 
@@ -103,7 +103,8 @@ test('no job runs again for an unmounted disk', async () => {
   for (const record of ['home/volumes/api-0.held', 'home/volumes/api-1.held'])
     place.write(record, place.read(record).replace(/"mountPoint":"[^"]*"/, `"mountPoint":"${place.home}/data"`))
   deleteData('api-0', 'api-1', 'seed-0', 'contracts-0')
-  expect(await windlass('deploy')).toMatch(/not verified: .*mount its disk/)
+  expect(await windlass('deploy')).toMatch(/^1 .*has vanished.*Mount its disk/s)
+  expect(await windlass('deploy --accept-new-data')).toMatch(/not verified: .*mount its disk/)
   expect(runs()).toEqual([1, 1])
 })
 

@@ -54,14 +54,14 @@ test.each([{ prepare: [] }, {}])(
     expect((await place.done(['plan'])).stdout).toMatch(
       /^windlass plan .*\ncontracts runs again, .* a change to src\/Book.sol\./,
     )
-    expect(await addressAfter('deploy')).toBe('2')
+    expect(await addressAfter('deploy --yes')).toBe('2')
     expect(await addressAfter('rollback')).toBe('1')
     expect(await addressAfter('deploy --keep-outputs')).toBe('1')
     rmSync(join(place.directory, 'state'), { recursive: true, force: true })
     expect(await addressAfter('deploy')).toBe('1')
 
     describe({ rerunOn, env: { SUPPLY: '5' } }, place.ports.p2p)
-    expect(await addressAfter('deploy')).toBe('3')
+    expect(await addressAfter('deploy --yes')).toBe('3')
   },
 )
 
@@ -72,7 +72,7 @@ test('a deploy names the shared path if an edited contract keeps its address', a
   expect(await project.windlass('deploy')).toContain('matches typo under `rerunOn`')
   place.write('journal/done', '')
   place.write('src/Book.sol', '2')
-  expect(await project.windlass('deploy')).toMatch(/Book.sol changed, but .* same address.* shared paths: journal/)
+  expect(await project.windlass('deploy --yes')).toMatch(/Book.sol changed, but .* same address.* shared paths: journal/)
 })
 
 test('the outputs in use stay after a failed deploy and a rollback, and a change of them is announced', async () => {
@@ -100,7 +100,7 @@ test('the outputs in use stay after a failed deploy and a rollback, and a change
   expect(await addressAfter('up --detach --keep-outputs')).toBe('1')
 
   await windlass('restart contracts')
-  expect(await windlass('deploy')).toContain('replace those in use: address')
+  expect(await windlass('deploy --yes')).toContain('replace those in use: address')
   expect(await get()).toBe('4')
   expect(await windlass('rollback')).toContain('The outputs of contracts go back')
   await windlass('down --yes')
@@ -113,7 +113,7 @@ test.each([{ prepare: [] }, {}])('a job with %j that returns to the contract in 
   const { describe, windlass, get } = project
   const deploy = (source: string) => {
     place.write('src/Book.sol', source)
-    return windlass('deploy')
+    return windlass(source === 'good' ? 'deploy' : 'deploy --yes')
   }
   const reject = 'if ([2, 3].includes(Number(process.env.ADDRESS))) process.exit(1)'
   place.write('api/main.js', serverAnswering('Number(process.env.ADDRESS)', reject))
@@ -131,7 +131,7 @@ test.each([{ prepare: [] }, {}])('a job with %j that returns to the contract in 
   expect([await deploy('good'), await get()]).toEqual([expect.stringContaining('nothing to do'), '1'])
 })
 
-test('a rollback warns before it repeats a job on earlier outputs, and its advice prevents that', async () => {
+test('a rollback repeats no job on earlier outputs', async () => {
   await using place = await Place.make()
   const { describe, windlass } = programProject(place)
   const job = (script: string) => ({ kind: 'job', run: ['sh', '-c', script], files: [] })
@@ -147,14 +147,7 @@ test('a rollback warns before it repeats a job on earlier outputs, and its advic
     describe({}, { contracts: contracts(address), seed, smoke })
     expect(await windlass('deploy --yes')).toMatch(/^0 /)
   }
-  const planned = await windlass('rollback --dry-run')
-  expect(planned).toMatch(/seed runs a second time.*`migrates: true`/)
-  expect(planned).not.toContain('smoke runs a second time')
-
-  describe({}, { contracts: contracts(2), seed: { ...seed, migrates: true }, smoke })
-  const output = await windlass('rollback')
-  expect(output).toMatch(/^0 .*skipped contracts and seed/s)
-  expect(output).not.toContain('a second time')
+  expect(await windlass('rollback')).toMatch(/^0 .*skipped contracts and seed and smoke/s)
   expect(place.read('seed.log')).toBe('1\n2\n')
 })
 
@@ -164,7 +157,7 @@ test('the same build from another checkout announces no new outputs, and an edit
   const deployFrom = async (checkout: string, address: string) => {
     place.write(`${checkout}/deploy.sh`, `echo address=${address} >$WINDLASS_OUTPUTS_FILE`)
     place.write(`${checkout}/windlass.yaml`, JSON.stringify({ name: 'own', components: { contracts } }))
-    const { stdout, stderr } = await place.done(['deploy'], { directory: join(place.directory, checkout) })
+    const { stdout, stderr } = await place.done(['deploy', '--yes'], { directory: join(place.directory, checkout) })
     return stderr + stdout
   }
   await deployFrom('first', 'one')

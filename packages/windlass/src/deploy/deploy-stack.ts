@@ -85,7 +85,7 @@ function emitterOf(reporter: RolloutReporter, meanwhile: DeployOptions['meanwhil
 
 /** Returns the command that deploys the same stack again. */
 export function deployCommand(
-  { image = [], component = [], updateImages, atHalt, backup, rollback, keepOutputs, resetValues }: DeployFlags,
+  { image = [], component = [], updateImages, atHalt, backup, rollback, keepOutputs, reuseValues, resetValues }: DeployFlags,
   envFiles: readonly string[] = [],
 ): Command {
   return commandOf(
@@ -95,6 +95,7 @@ export function deployCommand(
     ...envFiles.flatMap((file) => ['--env-file', file]),
     updateImages && '--update-images',
     keepOutputs && '--keep-outputs',
+    reuseValues && '--reuse-values',
     resetValues && '--reset-values',
     atHalt && '--at-halt',
     backup === false && '--no-backup',
