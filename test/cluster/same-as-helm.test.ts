@@ -105,7 +105,8 @@ async function play(moves: readonly Move[]): Promise<void> {
   const deploy = async (flags: string[], given: Deployed['given']) => {
     writeValues(nested(file))
     // Helm's own --reuse-values also keeps the earlier content of the file.
-    const canReuse = flags.includes('--reuse-values') && flags.length > 1 && isDeepStrictEqual(file, history.at(-1)?.file)
+    const canReuse =
+      flags.includes('--reuse-values') && flags.length > 1 && isDeepStrictEqual(file, history.at(-1)?.file)
     await upgrade(...(canReuse ? flags : ['--reset-values', '--values=values.json', ...flagsOf(given)]))
     await record(['deploy', ...flags], { file, given })
   }

@@ -72,7 +72,9 @@ test('a deploy names the shared path if an edited contract keeps its address', a
   expect(await project.windlass('deploy')).toContain('matches typo under `rerunOn`')
   place.write('journal/done', '')
   place.write('src/Book.sol', '2')
-  expect(await project.windlass('deploy --yes')).toMatch(/Book.sol changed, but .* same address.* shared paths: journal/)
+  expect(await project.windlass('deploy --yes')).toMatch(
+    /Book.sol changed, but .* same address.* shared paths: journal/,
+  )
 })
 
 test('the outputs in use stay after a failed deploy and a rollback, and a change of them is announced', async () => {

@@ -85,7 +85,17 @@ function emitterOf(reporter: RolloutReporter, meanwhile: DeployOptions['meanwhil
 
 /** Returns the command that deploys the same stack again. */
 export function deployCommand(
-  { image = [], component = [], updateImages, atHalt, backup, rollback, keepOutputs, reuseValues, resetValues }: DeployFlags,
+  {
+    image = [],
+    component = [],
+    updateImages,
+    atHalt,
+    backup,
+    rollback,
+    keepOutputs,
+    reuseValues,
+    resetValues,
+  }: DeployFlags,
   envFiles: readonly string[] = [],
 ): Command {
   return commandOf(
