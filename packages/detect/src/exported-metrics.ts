@@ -43,11 +43,13 @@ export function exportState({ metric, onScrape }: DetectorMetrics, detector: Det
       for (const { series, value: latest, expected } of detector.forecastsOf(source))
         for (const [value, number] of Object.entries({ latest, ...expected }))
           setters[series]({ source: source.name, value }, number)
-    for (const source of detector.sources.filter(({ kind }) => kind === 'node')) {
-      metric.blind.set({ source: source.name }, Number(detector.blindnessOf(source) !== undefined))
-      metric.unreadBlocks.inc({ source: source.name }, 0)
-      const { blockAgeSeconds } = source.state
-      if (blockAgeSeconds !== undefined) metric.blockAge.set({ source: source.name }, blockAgeSeconds)
+    const live = detector.sources.filter(({ kind }) => kind !== 'blocks')
+    // With `parallelScoring`, a topic is two sources of one name.
+    for (const [source, readers] of Map.groupBy(live, ({ name }) => name)) {
+      metric.blind.set({ source }, Number(readers.some((reader) => detector.blindnessOf(reader) !== undefined)))
+      metric.unreadBlocks.inc({ source }, 0)
+      const [ageSeconds] = readers.flatMap(({ state }) => state.blockAgeSeconds ?? [])
+      if (ageSeconds !== undefined) metric.blockAge.set({ source }, ageSeconds)
     }
     const size = await sizeOf(detector.scorer.anomalies)
     if (size !== null) metric.anomalyBufferSize.set(size)

@@ -52,7 +52,7 @@ export const sourceStatusSchema = z.object({
       sinceMs: z.number(),
       reason: z.string(),
       fromHeight: z.int().optional(),
-      /** Whether reading works, but the blocks are old. */
+      /** Whether reading works, but the blocks are old or the messages invalid. */
       isLate: z.boolean().optional(),
     })
     .optional(),

@@ -140,7 +140,7 @@ export class Detector {
     return phase === 'done' && !this.#finished.has(source) ? 'reading' : phase
   }
 
-  /** Returns why the monitors do not see the chain of a node, if so. */
+  /** Returns why the monitors do not see the chain of a source, if so. */
   blindnessOf(source: Source): Source['state']['blind'] {
     const failure = this.failureOf(source)
     const isWaiting = failure === undefined && source.kind === 'node' && source.state.phase === 'waiting'

@@ -7,7 +7,6 @@ test.each(['away', 'reading'])('a topic that is %s reports all of its recent pro
   const state = {
     phase,
     lagMessages: 0,
-    invalid: { count: 30, total: 30, lastProblem: 'no JSON' },
     losses: [
       { message: 'the history is lost', atMs: nowMs },
       { message: 'Kafka deleted 7 messages', atMs: nowMs },
@@ -23,6 +22,6 @@ test.each(['away', 'reading'])('a topic that is %s reports all of its recent pro
   } as unknown as Detector
   expect(readyChecks({ detector, redis: undefined, nowMs })[1]).toMatchObject({
     isDegraded: true,
-    reason: expect.stringMatching(/no JSON; the history is lost; Kafka deleted 7 messages$/),
+    reason: expect.stringMatching(/the history is lost; Kafka deleted 7 messages$/),
   })
 })

@@ -7,8 +7,6 @@ import type { RedisState } from '../store/redis/redis-connection.ts'
 
 /** An outage of less than this time, which covers a restart, is no problem. */
 const toleratedOutageMs = 10_000
-/** With fewer recent messages, the share of invalid ones is not representative. */
-const minJudgedMessages = 20
 /** How long a gap is reported. */
 const reportedGapMs = 60 * 60 * 1000
 const maxNamedRanges = 10
@@ -107,9 +105,7 @@ function sourceCheck(source: Source, { detector, nowMs }: ReadyChecksOptions): D
 /** Lists what a source has recently failed to read. That stays true whether or not the source answers now. */
 function recentLosses(source: Source, nowMs: number): string[] {
   const recent = (source.state.losses ?? []).filter(({ atMs }) => nowMs - atMs < reportedGapMs)
-  return [invalidMessages(source), unreadText(source, nowMs), ...recent.map(({ message }) => message)].filter(
-    (text) => text !== undefined,
-  )
+  return [unreadText(source, nowMs), ...recent.map(({ message }) => message)].filter((text) => text !== undefined)
 }
 
 /** Names the blocks that were recently given up. */
@@ -121,13 +117,6 @@ function unreadText({ state: { unreadBlocks = [] } }: Source, nowMs: number): st
     .map(({ from, to }) => (from === to ? `block ${from}` : `blocks ${from} to ${to}`))
   const more = recent.length > maxNamedRanges ? ' and earlier ones' : ''
   return `${ranges.join(', ')}${more} could not be read completely: ${recent.at(-1)?.reason}`
-}
-
-/** Returns the problem if at least half of the recent messages of a topic are invalid. */
-function invalidMessages({ state: { invalid } }: Source): string | undefined {
-  if (invalid === undefined || invalid.total < minJudgedMessages || invalid.count * 2 < invalid.total) return undefined
-  const { count, total, lastProblem } = invalid
-  return `${count} of the last ${total} messages are invalid and went to the dead-letter topic: ${lastProblem}`
 }
 
 /** Judges Redis by the last command for each purpose: an open connection does not show that it stores anything. */

@@ -1,5 +1,6 @@
 import { unknownParties } from '../analyse/record-verdict.ts'
 import { hashSchema } from '../read/transactions/hex.ts'
+import { mayHaveLargeNumber, parseLargeNumbersAsText } from '../read/transactions/json-content.ts'
 import { readTransaction } from '../read/transactions/read-transaction.ts'
 import { type TransactionJson, transactionJsonSchema } from '../read/transactions/transaction-json.ts'
 import { badRequest, type ServerApp } from './requests.ts'
@@ -91,17 +92,15 @@ function completeShort(
   }
 }
 
-const mayHaveLargeNumber = /:\s*(?:\d{16}|[\d.]+[eE])/
-
 /** Makes the routes of a scope read JSON numbers from 2^53 on as their text, so that no digit is lost. */
 export function readLargeNumbersExactly(scope: ServerApp): void {
   const parseDefault = scope.getDefaultJsonParser('error', 'error')
   scope.addContentTypeParser<string>('application/json', { parseAs: 'string' }, (request, text, done) => {
     parseDefault(request, text, (error, json) => {
-      if (error !== null || !mayHaveLargeNumber.test(text)) return done(error, json)
+      if (error !== null || !mayHaveLargeNumber(text)) return done(error, json)
       let exact: unknown
       try {
-        exact = JSON.parse(text, keepLargeNumber)
+        exact = parseLargeNumbersAsText(text)
       } catch {
         // The text is valid JSON, so the reviver has run out of stack.
         return done(badRequest('the request is nested too deeply'))
@@ -109,8 +108,4 @@ export function readLargeNumbersExactly(scope: ServerApp): void {
       done(null, exact)
     })
   })
-}
-
-function keepLargeNumber(_key: string, value: unknown, context?: { readonly source?: string }): unknown {
-  return typeof value === 'number' && value > Number.MAX_SAFE_INTEGER ? context?.source : value
 }

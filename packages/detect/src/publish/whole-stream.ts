@@ -111,6 +111,8 @@ export function joinSources(all: readonly SourceStatus[]): SourceStatus[] {
       withheld: parts.some((part) => part.withheld !== undefined)
         ? { budget: withheld('budget'), repeat: withheld('repeat'), label: withheld('label') }
         : undefined,
+      blind: parts.find((part) => part.blind !== undefined)?.blind,
+      blockAgeSeconds: parts.find((part) => part.blockAgeSeconds !== undefined)?.blockAgeSeconds,
       forecasts: parts.find((part) => part.forecasts !== undefined)?.forecasts,
       lastError: worst.lastError ?? parts.find((part) => part.lastError !== undefined)?.lastError,
     }

@@ -36,8 +36,8 @@ export const detectorMetrics = {
   ),
   sourceHeight: gauge('detector_source_height', 'Height of the last block scored from the live chain'),
   sourceErrors: counter('detector_source_errors_total', 'Failed reads from a source', 'source'),
-  blind: gauge('detector_blind', '1 while the monitors do not see the chain of a node, else 0', 'source'),
-  blockAge: gauge('detector_block_age_seconds', 'Age of the last analysed block of a node', 'source'),
+  blind: gauge('detector_blind', '1 while the monitors do not see the chain of a source, else 0', 'source'),
+  blockAge: gauge('detector_block_age_seconds', 'Age of the last analysed block of a source', 'source'),
   unreadBlocks: counter('detector_unread_blocks_total', 'Blocks given up before they were read completely', 'source'),
   blockTime: gauge(
     'detector_block_time_seconds',

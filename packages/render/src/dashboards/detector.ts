@@ -50,7 +50,7 @@ function detectionPanels({ namespace, chains, detectors }: Subjects): Panel[] {
       whenEmpty: noneSoFar,
       queries: [perMinute(['source'], detectorMetrics.sourceErrors)],
     }),
-    timeseries('Blind monitors', 'The value is 1 while the monitors do not see the chain of a node, by source.', {
+    timeseries('Blind monitors', 'The value is 1 while the monitors do not see the chain, by source.', {
       unit: 'short',
       whenEmpty: noneSoFar,
       queries: [by(['source'], `max by (source) (${select(detectorMetrics.blind, inPods)})`)],

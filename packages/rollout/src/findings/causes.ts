@@ -187,7 +187,7 @@ export const causes = {
     { severity: 'degraded', notify: 'if-lasting', runbook: null },
     'A monitor names the wrong contract, or its source is late or lacks what it needs.',
     run('See what each monitor sees.', 'status'),
-    task('Correct the monitor, or give the detector a better source.'),
+    task('Correct the monitor or the producer of its topic, or give the detector a better source.'),
   ),
   'receiver-down': row(
     { severity: 'degraded', notify: 'if-lasting', runbook: null, topic: 'separate' },

@@ -172,8 +172,8 @@ test.concurrent('an invalid message goes unchanged to the dead-letter topic and 
   await using topic = await Topic.create({ brokers, partitions: 1 })
   await using redis = redisSpace(redisUrl)
   await using directory = await temporaryDirectory()
-  const [good, rounded] = await transactionMessages()
-  const poison = ['not JSON', '{}', JSON.stringify({ ...rounded, value: 1e21 })]
+  const [good, fractional] = await transactionMessages()
+  const poison = ['not JSON', '{}', JSON.stringify({ ...fractional, value: 1.5 })]
   await topic.send([...poison, JSON.stringify(good)])
   const settings: Settings = { ...keepAll, role: 'consumer', sources: [topic.source], redis: redis.config }
   await using consumer = await runDetector({ dataDir: directory.path, settings })
@@ -189,7 +189,7 @@ test.concurrent('an invalid message goes unchanged to the dead-letter topic and 
       problem: 'not valid JSON',
     },
     expect.objectContaining({ 'origin-offset': '1', problem: expect.stringMatching(/hash: .*from: /) }),
-    expect.objectContaining({ 'origin-offset': '2', problem: expect.stringMatching(/^value: .*2\^53/) }),
+    expect.objectContaining({ 'origin-offset': '2', problem: expect.stringMatching(/^value: /) }),
   ])
   expect(await consumer.text('/api/metrics')).toContain(`kafka_dead_letters_total{topic="${topic.source.topic}"} 3`)
 })
@@ -239,10 +239,7 @@ test.concurrent('each invalid message becomes exactly one dead letter, even if c
   await topic.send(['the last'])
   const letters = await topic.deadLetters(messages.length + 1)
   expect(letters.map(({ value }) => value)).toEqual([...messages, 'the last'])
-  expect(await last.get('/health/ready')).toMatchObject({
-    status: 200,
-    body: { checks: [{}, { reason: expect.stringContaining('messages are invalid') }, {}] },
-  })
+  expect(await last.get('/health/ready')).toMatchObject({ status: 200 })
   expect((await last.status()).problems).toEqual([expect.stringContaining('messages are invalid')])
 })
 

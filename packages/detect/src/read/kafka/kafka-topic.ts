@@ -12,9 +12,11 @@ import type {
 } from '../sources/source.ts'
 import { pause, retryDelayMs } from '../waiting/wait.ts'
 import type { Disorder } from './block-assembler.ts'
-import { ChainReader } from './chain-reader.ts'
+import { BlockFlow } from './block-flow.ts'
+import { ChainReader, type ReadBatch } from './chain-reader.ts'
 import { DeadLetters } from './dead-letters.ts'
 import { type Assignment, GroupSession, type PartitionLags } from './group-session.ts'
+import { InvalidMessages } from './invalid-messages.ts'
 import { brokerAway, isRebalance } from './kafka-client.ts'
 import { formatOffsets, highestOffsets, type Offsets, parseOffsets } from './offsets.ts'
 import type { TopicMessage } from './partition-fetcher.ts'
@@ -30,9 +32,6 @@ const lostHistory =
   'the history of the chain is lost: the group has offsets, but Redis has no snapshot. Until the rules have learned ' +
   'again, they miss attacks. Let Redis persist its data and evict only keys that expire (volatile-lru)'
 const maxScoredAtOnce = 2_000
-/** Messages and time by which the share of invalid ones is judged. */
-const recentMessages = 1_000
-const recentMs = 10 * 60 * 1000
 
 type LossKind = 'history' | 'topic' | 'logs' | 'messages'
 
@@ -79,9 +78,9 @@ export class KafkaTopic implements BatchSource {
   #restartedId: string | undefined
   /** The last loss of each kind, so that a frequent kind hides no other. */
   readonly #losses = new Map<LossKind, Loss>()
-  /** About the last thousand messages. */
-  #invalid = { count: 0, total: 0, lastProblem: '' }
-  #judgedAtMs = 0
+  readonly #invalid = new InvalidMessages()
+  /** Absent in the scoring group, whose consumers each see only some blocks. */
+  #flow: BlockFlow | undefined
   #lateMessages: number | undefined
   readonly #notes = new Set<string>()
 
@@ -93,11 +92,13 @@ export class KafkaTopic implements BatchSource {
   }
 
   get state(): SourceState {
-    const isRecent = this.#options.now() - this.#judgedAtMs < recentMs
-    const invalid = isRecent && this.#invalid.count >= 1 ? this.#invalid : undefined
+    const nowMs = this.#options.now()
+    const { phase, lagMessages, partitions = [] } = this.#state
+    const flow = phase === 'reading' && partitions.length > 0 ? this.#flow : undefined
     const state = {
       ...this.#state,
-      invalid,
+      blind: this.#invalid.judge(nowMs) ?? (lagMessages === 0 ? flow?.judge(nowMs) : undefined),
+      blockAgeSeconds: flow?.ageSeconds(nowMs),
       losses: [...this.#losses.values()],
       lateMessages: this.#lateMessages,
       notes: [...this.#notes],
@@ -146,6 +147,7 @@ export class KafkaTopic implements BatchSource {
     }
     while (assignment.isCurrent()) {
       const { messages, parts, scoreOnly } = await reader.next()
+      const flow = this.#noteBlocks(parts)
       this.#noteDisorder(reader.takeDisorder())
       // Replayed messages have their dead letters already, and the committed offsets must keep marking the end of the replay.
       uncommitted.add(messages.filter((read) => !replay.includes(read)))
@@ -153,7 +155,7 @@ export class KafkaTopic implements BatchSource {
       // An empty batch lets the caller commit the earlier ones.
       if (isSaved || !assignment.isCurrent()) continue
       const common = {
-        position: { ...reader.position, topicId: session.topicId },
+        position: { ...reader.position, topicId: session.topicId, flow },
         replay: replay.partIn(messages, reader.position),
         isCommitUrgent: uncommitted.isFull,
         commit,
@@ -179,11 +181,12 @@ export class KafkaTopic implements BatchSource {
     while (assignment.isCurrent()) {
       await trailing.advance()
       const { messages, parts } = await reader.next()
+      const flow = this.#noteBlocks(parts)
       this.#noteDisorder(reader.takeDisorder())
       if (messages.length > 0) isSaved = false
       if (isSaved || !assignment.isCurrent()) continue
       const { offsets, blocks } = reader.position
-      const position = { topicId: session.topicId, ruleOffsets: offsets, blocks }
+      const position = { topicId: session.topicId, ruleOffsets: offsets, blocks, flow }
       const commit = async () => {
         trailing.noteSaved(parseOffsets(offsets))
         isSaved = true
@@ -238,6 +241,7 @@ export class KafkaTopic implements BatchSource {
   ): Promise<{ readonly start: SourcePosition | undefined; readonly committed: Offsets; readonly replay: Replay }> {
     const stored = await resume()
     const start = await this.#validated(session, stored)
+    this.#flow = new BlockFlow(start?.flow ?? this.#flow?.record)
     const committed = await session.findCommitted()
     if (stored === undefined && this.#options.isHistoryShared && committed.values().some((offset) => offset > 0n)) {
       this.#losses.set('history', { message: lostHistory, atMs: this.#options.now() })
@@ -261,6 +265,11 @@ export class KafkaTopic implements BatchSource {
     this.#restartedId = session.topicId
     this.#noteGap('topic', 'the topic was deleted and created again, and is read from its beginning')
     return undefined
+  }
+
+  #noteBlocks(parts: ReadBatch['parts']): SourcePosition['flow'] {
+    for (const { subjects } of parts) this.#flow?.note(subjects, this.#options.now())
+    return this.#flow?.record
   }
 
   #noteDisorder({ lateTransactions, lateLogs, lacksIndex }: Disorder): void {
@@ -316,21 +325,9 @@ export class KafkaTopic implements BatchSource {
     this.#noteSuccess()
     const { source, events } = this.#options
     const problems = ownLetters.map(({ problem }) => problem)
-    this.#noteMessages(messages, problems)
+    this.#invalid.note(messages, problems, this.#options.now())
     if (problems.length > 0) events.onDeadLetters(source.topic, problems)
     if (corrections.length + others.length > 0) events.onUnusual(source.topic, corrections, others)
-  }
-
-  #noteMessages(messages: number, problems: readonly string[]): void {
-    const { count, total, lastProblem } = this.#invalid
-    // Older messages count less and less.
-    const kept = Math.max(0, 1 - messages / recentMessages)
-    this.#invalid = {
-      count: Math.round(kept * count) + problems.length,
-      total: Math.round(kept * total) + messages,
-      lastProblem: problems.at(-1) ?? lastProblem,
-    }
-    this.#judgedAtMs = this.#options.now()
   }
 
   #noteLag(lags: PartitionLags): void {

@@ -21,9 +21,18 @@ test('reads optional fields and ignores unknown ones', () => {
   expect(known).not.toHaveProperty('subjects.0.transaction.colour')
 })
 
+test.each([
+  ['1.5e+18', 1_500_000_000_000_000_000n],
+  ['1e21', 10n ** 21n],
+  ['1234567890123456789', 1_234_567_890_123_456_789n],
+])('reads the amount %s from its text', (text, valueWei) => {
+  const value = Buffer.from(JSON.stringify({ ...message, value: 'AMOUNT' }).replace('"AMOUNT"', text))
+  expect(readMessage({ value, timestamp })).toMatchObject({ subjects: [{ transaction: { valueWei } }] })
+})
+
 test.each<[string, object, RegExp]>([
   ['a missing field', { gas: undefined }, /^gas: /],
-  ['wei rounded by a JSON parser', { value: 1e21 }, /^value: .*in quotes/],
+  ['a fraction of a wei', { value: 1.5 }, /^value: /],
   ['a negative amount', { gasPrice: '-1' }, /^gasPrice: /],
   ['an invalid address', { from: '0x12' }, /^from: expected an address/],
 ])('names the invalid field: %s', (_, change, problem) => {

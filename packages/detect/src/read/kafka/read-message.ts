@@ -1,7 +1,14 @@
 import type { Message } from '@platformatic/kafka'
 import { isCodedError } from '@windlass/errors/coded-error'
 import { type FeatureSubject, subjectOf, subjectsOf } from '../features/feature-subject.ts'
-import { blockHashOf, contentOf, fieldsIn, parseTransactionJson } from '../transactions/json-content.ts'
+import {
+  blockHashOf,
+  contentOf,
+  fieldsIn,
+  mayHaveLargeNumber,
+  parseLargeNumbersAsText,
+  parseTransactionJson,
+} from '../transactions/json-content.ts'
 import { ignoredField } from '../transactions/known-fields.ts'
 import { readBlock } from '../transactions/read-block.ts'
 import { type ReadTransaction, readTransaction } from '../transactions/read-transaction.ts'
@@ -50,14 +57,23 @@ export function subjectsIn(messages: readonly ReadMessage[]): FeatureSubject[] {
 /** Parses the value of a message: a transaction, a block or a list of these, in JSON. */
 export function readMessage({ value, timestamp }: ReceivedMessage): MessageContent {
   if (value === null || value === undefined) return { kind: 'invalid', problem: 'no value' }
+  const text = value.toString('utf8', value[0] === byteOrderMark ? 3 : 0)
+  const seenAtSeconds = Number(timestamp) / 1000
+  const content = readText(text, parseTransactionJson, seenAtSeconds)
+  // Most producers quote large amounts, and their messages need only the faster parser.
+  return content.kind === 'invalid' && mayHaveLargeNumber(text)
+    ? readText(text, parseLargeNumbersAsText, seenAtSeconds)
+    : content
+}
+
+function readText(text: string, parse: (text: string) => unknown, seenAtSeconds: number): MessageContent {
   let json: unknown
   try {
-    json = parseTransactionJson(value.toString('utf8', value[0] === byteOrderMark ? 3 : 0))
+    json = parse(text)
   } catch {
     return { kind: 'invalid', problem: 'not valid JSON' }
   }
   const content = contentOf(json)
-  const seenAtSeconds = Number(timestamp) / 1000
   return Array.isArray(content) && content.length > 0
     ? readList(content, seenAtSeconds)
     : readContent(content, seenAtSeconds)

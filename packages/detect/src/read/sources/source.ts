@@ -35,8 +35,6 @@ export interface SourceState
   readonly lateMessages?: number | undefined
   /** Circumstances that are no faults but affect the alerts, each in one sentence. */
   readonly notes?: readonly string[] | undefined
-  /** Number of invalid messages among the latest; absent if all are valid. */
-  readonly invalid?: { readonly count: number; readonly total: number; readonly lastProblem: string } | undefined
   readonly lastError?: { readonly error: unknown; readonly atMs: number } | undefined
   readonly losses?: readonly Loss[] | undefined
 }
@@ -108,6 +106,17 @@ export interface SourcePosition {
   readonly ruleOffsets?: Readonly<Record<string, string>> | undefined
   /** Latest blocks in a topic whose messages contain block hashes, lowest first. */
   readonly blocks?: readonly { readonly height: number; readonly hash: string; readonly sinceMs: number }[] | undefined
+  readonly flow?: FlowRecord | undefined
+}
+
+/** How regularly a topic has brought blocks. */
+export interface FlowRecord {
+  readonly last: { readonly height: number; readonly atSeconds: number; readonly readAtMs: number }
+  /** The blocks that have come after the first one of the present window. */
+  readonly window: { readonly fromHeight: number; readonly fromSeconds: number; readonly blocks: number }
+  /** For how many more windows the topic counts as one that brings nearly every block. */
+  readonly completeWindows: number
+  readonly pause?: { readonly durationMs: number; readonly endedAtMs: number } | undefined
 }
 
 export interface ReadOptions {

@@ -59,3 +59,18 @@ export function parseTransactionJson(text: string): unknown {
   if (!isExport || !hasLongNumber.test(text)) return JSON.parse(text)
   return JSON.parse(text.replaceAll(stringOrLongNumber, (token) => (token.startsWith('"') ? token : `"${token}"`)))
 }
+
+export function mayHaveLargeNumber(text: string): boolean {
+  return /:\s*(?:\d{16}|[\d.]+[eE])/.test(text)
+}
+
+/**
+ * Parses JSON, and keeps each number from 2^53 on as its text, so that no digit is lost. It is slower than `JSON.parse`.
+ *
+ * @throws SyntaxError if the text is not valid JSON, and RangeError if it is nested too deeply.
+ */
+export function parseLargeNumbersAsText(text: string): unknown {
+  return JSON.parse(text, (_key, value: unknown, context?: { readonly source?: string }) =>
+    typeof value === 'number' && value > Number.MAX_SAFE_INTEGER ? context?.source : value,
+  )
+}
