@@ -98,7 +98,7 @@ export async function openStores({ config, logger, now, onEvicted }: OpenStoresO
     ),
     snapshots: { kafka: redisSnapshots(connection, files), node: files },
     labels: await LabelStore.open({ directory: dataDir, shared: redisLabels(connection), now, logger }),
-    announcements: redisAnnouncements(connection),
+    announcements: redisAnnouncements(connection, (await AnnouncementFile.open(dataDir, now)).pending),
     predictions: redisCache(connection, 'predictions', 2 * hourSeconds),
     lookUps: redisCache(connection, 'transactions', hourSeconds / 12),
     scores: redisCache(connection, 'scores', hourSeconds),

@@ -27,8 +27,14 @@ export interface AnnouncementStore {
 /** The announcements of a nonce are kept this long after it is read, since a reorganisation or a crash repeats blocks. */
 export const keptAfterReadSeconds = 7 * 86_400
 
-/** Returns the sender and nonce, which several announcements may share, and the digest of the rest. */
-export function keysOf({ from, nonce, to, valueWei, input }: Announcement): { slot: string; digest: string } {
+export interface AnnouncementKeys {
+  /** The sender and nonce, which several announcements may share. */
+  readonly slot: string
+  /** The digest of the rest. */
+  readonly digest: string
+}
+
+export function keysOf({ from, nonce, to, valueWei, input }: Announcement): AnnouncementKeys {
   const content = `${to} ${valueWei} ${input}`.toLowerCase()
   return { slot: `${from.toLowerCase()}:${nonce}`, digest: hash('sha256', content) }
 }
@@ -66,6 +72,13 @@ export class AnnouncementFile implements AnnouncementStore {
     const lines = (await readIfPresent(store.#path))?.toString().split('\n') ?? []
     for (const entry of lines.flatMap(parseEntry)) store.#entries.set(entry.slot, entry)
     return store
+  }
+
+  /** The announcements whose nonce has not been read. */
+  get pending(): AnnouncementKeys[] {
+    return [...this.#entries.values()].flatMap(({ slot, verdicts, readAtMs }) =>
+      readAtMs === undefined ? Object.keys(verdicts).map((digest) => ({ slot, digest })) : [],
+    )
   }
 
   async announce(announcement: Announcement): Promise<boolean> {

@@ -7,7 +7,7 @@ import { call, coin, smallPipeline, subjectsOfChain, transferLog } from '../../.
 import { temporaryDirectory } from '../../../testing/temporary-directory.ts'
 import { addressFrom, usdc } from '../../../testing/wallet-chain.ts'
 
-const [hot, cold, thief] = ['hot', 'cold', 'thief'].map(addressFrom) as [string, string, string]
+const [hot, cold, thief, escrow] = ['hot', 'cold', 'thief', 'escrow'].map(addressFrom)
 const ownAddresses = [
   { name: 'hot wallet', address: hot, announces: true },
   { name: 'cold wallet', address: cold },
@@ -107,6 +107,18 @@ test.each([
   ['a fair sale', { to: thief, wei: coin, input: '0x12345678', logs: [transferLog(usdc, thief, hot, 2_500e6)] }, true],
   ['coins for a new contract', { to: null, wei: coin, input: '0x6001' }, true],
   ['a new owner for a contract', { to: addressFrom('vault'), input: call('f2fde38b', thief) }, true],
+  ['a withdrawal from an escrow, without logs', { to: escrow, input: call('f3fef3a3', thief, 3) }, true],
+  [
+    'a pull under an allowance',
+    { to: usdc, input: call('23b872dd', escrow, thief, 9), logs: [transferLog(usdc, escrow, thief, 9)] },
+    true,
+  ],
+  [
+    'tokens for an own address',
+    { to: usdc, input: call('a9059cbb', cold, 9), logs: [transferLog(usdc, hot, cold, 9)] },
+    false,
+  ],
+  ['a failed call', { to: escrow, input: call('f3fef3a3', thief, 3), isFailed: true }, false],
   ['a cancellation', { to: hot }, false],
   ['a revocation', { to: usdc, input: call('095ea7b3', thief, 0) }, false],
   ['a sweep to an own address', { to: cold, wei: 100n * coin }, false],

@@ -4,7 +4,7 @@ import type { Finding } from '../finding.ts'
 import { approvalText, ownApprovalsIn } from '../habits/large-approvals.ts'
 import { endowmentOf } from '../habits/payments.ts'
 import { shortAddress } from '../history/address.ts'
-import type { ChainEvent } from '../history/chain-event.ts'
+import { type ChainEvent, mayTrade } from '../history/chain-event.ts'
 import { isVoid, largestOf } from '../history/ledger.ts'
 import type { Movement } from '../history/movement.ts'
 import type { PartyContext } from '../losses/own-movements.ts'
@@ -16,7 +16,7 @@ const reasons = {
   unreadable: 'whose announcement could not be looked up, because Redis does not answer',
 }
 
-/** Returns a finding if a transaction without an announcement pays, trades or approves anything. */
+/** Returns a finding if a transaction without an announcement may have given anything away. */
 export function unannounced(event: ChainEvent, paid: OwnPayments, context: PartyContext): Finding | undefined {
   const { sender, subject } = event
   const { announcement, transaction } = subject
@@ -32,6 +32,8 @@ export function unannounced(event: ChainEvent, paid: OwnPayments, context: Party
     ...approvals.map((approval) => approvalText(approval, context)),
     ...controls.map(({ owner, spender }) => `gave ${shortAddress(spender)} control of ${shortAddress(owner)}`),
   ]
+  if (acts.length === 0 && event.target !== undefined && mayUseRights(event, context))
+    acts.push(`called the contract ${shortAddress(event.target)}`)
   if (acts.length === 0) return undefined
   const movement = largestOf(losses, (loss) => assets.usdOf(loss) ?? Number.MIN_VALUE)
   const thief = movement?.to ?? [...approvals, ...controls][0]?.spender
@@ -54,4 +56,11 @@ function otherOutflowsIn(event: ChainEvent, { own }: PartyContext): Movement[] {
   return [...event.movements, ...(endowment ? [endowment] : [])].filter(
     ({ from, to, amount }) => amount > 0 && own.isListed(from) && !own.isListed(to),
   )
+}
+
+/** Returns whether a call may spend what another contract holds for the sender, such as a deposit or a customer's allowance. */
+function mayUseRights(event: ChainEvent, { own }: PartyContext): boolean {
+  const { target, movements, subject } = event
+  if (subject.transaction.isFailed || target === undefined || own.isListed(target)) return false
+  return mayTrade(event) || movements.some(({ to, amount }) => amount > 0 && !own.isListed(to))
 }
