@@ -1,4 +1,4 @@
-import { renameSync } from 'node:fs'
+import { existsSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { Place } from '../../support/harness/place.ts'
@@ -63,3 +63,78 @@ test.each(['down', 'a power cut'])(
     expect(starts('db-0')).toBe(2)
   },
 )
+
+/** Deploys a service that runs from a build, and writes an upload beside its code at each start. */
+async function withUploads(place: Place) {
+  const project = programProject(place)
+  const script = `mkdir -p uploads; touch uploads/$$; ls uploads | wc -l >${place.directory}/count; exec sleep 600`
+  const web = { kind: 'service', directory: 'web', run: ['sh', 'web.sh'], prepare: [] }
+  place.write('web/web.sh', script)
+  place.write('api/main.js', serverAnswering('1'))
+  project.describe({}, { web })
+  const state = join(place.directory, 'state')
+  const windlass = (line: string) => project.windlass(line, { XDG_STATE_HOME: state })
+  expect(await windlass('deploy')).toMatch(/^0 /)
+  const expectUploads = (count: number) => expect.poll(() => Number(place.read('count'))).toBe(count)
+  await expectUploads(1)
+  return {
+    ...project,
+    windlass,
+    web,
+    state,
+    expectUploads,
+    /** Windlass keeps the uploads even when it deletes the stack. */
+    async [Symbol.asyncDispose]() {
+      await windlass('down --volumes --yes')
+      rmSync(place.home, { recursive: true, force: true })
+    },
+  }
+}
+
+test('a renamed service does not start without the files that it has written', async () => {
+  await using place = await Place.make()
+  await using project = await withUploads(place)
+  const { windlass, describe, web, expectUploads } = project
+  describe({}, { app: web })
+  expect(await windlass('deploy')).toMatch(/^1 .*app would start empty.*formerName: web.*--accept-new-data/s)
+  describe({}, { app: { ...web, formerName: 'web' } })
+  expect(await windlass('deploy')).toMatch(/^0 /)
+  expect(await windlass('restart app')).toMatch(/^0 /)
+  await expectUploads(2)
+})
+
+test('a service whose builds have vanished with its files starts once they are back, or with a consent', async () => {
+  await using place = await Place.make()
+  await using project = await withUploads(place)
+  const { windlass, get, state, expectUploads } = project
+  const moveAway = async () => {
+    await windlass('down --yes')
+    renameSync(state, `${state}-aside`)
+  }
+  await moveAway()
+  for (const _ of ['first', 'second'])
+    expect(await windlass('up --detach')).toMatch(/^1 .*the data of web-0 in \S+ has vanished/s)
+  expect(await get()).toBe('1')
+  rmSync(state, { recursive: true, force: true })
+  renameSync(`${state}-aside`, state)
+  expect(await windlass('up --detach')).toMatch(/^0 /)
+  await expectUploads(2)
+
+  await moveAway()
+  expect(await windlass('up --detach --accept-new-data')).toMatch(/^0 /)
+  await expectUploads(1)
+  await windlass('down --yes')
+  expect(await windlass('up --detach')).toMatch(/^0 /)
+})
+
+test('`restart` leaves a process running that could not start again', async () => {
+  await using place = await Place.make()
+  const { windlass, starts } = await deployed(place)
+  const [data, aside] = [join(place.home, 'data/db-0'), join(place.directory, 'disk')]
+  await expect.poll(() => existsSync(join(place.home, 'volumes/db-0.held'))).toBe(true)
+  renameSync(data, aside)
+  expect(await windlass('restart db')).toMatch(/^1 .*db-0 was left as it is.*has vanished/s)
+  renameSync(aside, data)
+  expect(await windlass('health')).toMatch(/^0 /)
+  expect(starts('db-0')).toBe(1)
+})

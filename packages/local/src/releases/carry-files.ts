@@ -42,6 +42,7 @@ export function carryFilesTo(set: SetState, { replica, content }: { replica: str
     phase: others.length === 0 ? 'holding' : (known?.phase ?? 'joining'),
     replicas: [...new Set([...(known?.replicas ?? []), replica])],
     stamps: others.length === 0 ? {} : (known?.stamps ?? {}),
+    hasFiles: holders.some(({ hasFiles }) => hasFiles),
   }
   const all = [...others.map((one) => ({ ...one, replicas: one.replicas.filter((name) => name !== replica) })), own]
   for (const holder of all) recordHolder(holder.release.path, holder)
@@ -133,8 +134,8 @@ function carryEntries(exchange: Exchange, names: readonly string[]): void {
   }
 }
 
-function recordParty({ release, replicas, nextStamps }: Party, phase: Holder['phase']): Holder {
-  const holder = { release, phase, replicas, stamps: Object.fromEntries(nextStamps) }
+function recordParty({ release, replicas, nextStamps, hasFiles }: Party, phase: Holder['phase']): Holder {
+  const holder = { release, phase, replicas, stamps: Object.fromEntries(nextStamps), hasFiles }
   recordHolder(release.path, holder)
   return holder
 }

@@ -1,10 +1,18 @@
 import { dirname, join } from 'node:path'
 import { z } from 'zod'
 import { lastVersionOf } from '../code/applied-version.ts'
+import { isDirectory } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
 import { defineFile } from '../files/record-file.ts'
 import { readDesiredSet } from '../state/desired-set.ts'
-import { type BuiltRelease, listReleasePaths, readBuiltRelease, releasePath } from '../state/release-directories.ts'
+import {
+  appOf,
+  type BuiltRelease,
+  externalDirectoryOf,
+  listReleasePaths,
+  readBuiltRelease,
+  releasePath,
+} from '../state/release-directories.ts'
 import { readSetStatus } from '../state/set-status.ts'
 
 /*
@@ -20,6 +28,8 @@ const recordSchema = z.object({
   replicas: z.array(z.string()),
   /** The written entries after the last exchange. They tell a deleted file from one that has yet to arrive. */
   stamps: z.record(z.string(), z.string()),
+  /** Whether the component had written files when one of its processes ended. */
+  hasFiles: z.boolean().optional(),
 })
 
 const holderFile = defineFile({
@@ -52,8 +62,20 @@ export function readHolders(home: Home, id: string): readonly Holder[] {
     })
 }
 
-export function recordHolder(release: string, { phase, replicas, stamps }: HolderRecord): void {
-  holderFile.write(recordOf(release), { version: 1, phase, replicas, stamps })
+/** Lists the releases of a set that held its written files outside the project, if these have vanished and no other has them. */
+export function vanishedHolders(home: Home, id: string): readonly string[] {
+  if (readHolders(home, id).some(({ phase }) => phase === 'holding')) return []
+  return listReleasePaths(home).filter(
+    (path) =>
+      dirname(path) === releasePath(home, id) &&
+      holderFile.read(recordOf(path))?.hasFiles === true &&
+      externalDirectoryOf(path) !== undefined &&
+      !isDirectory(appOf(path)),
+  )
+}
+
+export function recordHolder(release: string, { phase, replicas, stamps, hasFiles }: HolderRecord): void {
+  holderFile.write(recordOf(release), { version: 1, phase, replicas, stamps, hasFiles })
 }
 
 export function forgetHolder(release: string): void {

@@ -7,7 +7,7 @@ import { wasReleased } from '../code/code-store.ts'
 import { keepingPlace } from '../code/kept-files.ts'
 import { syncDirectory } from '../files/atomic-file.ts'
 import { entriesOf, inRealDirectory, isInside, realDirectory } from '../files/file-facts.ts'
-import type { Home } from '../files/home.ts'
+import { type Home, setPrefix } from '../files/home.ts'
 import { identifyProcess, signalProcess } from '../processes/process-identity.ts'
 import { processesOf } from '../processes/stray-processes.ts'
 import { hasDamagedSet, readDesiredSets } from '../state/desired-set.ts'
@@ -24,7 +24,7 @@ import {
   releasesOf,
 } from '../state/release-directories.ts'
 import { attemptsRecordOf, buildLogOf } from './build-attempts.ts'
-import { isHolder } from './file-holders.ts'
+import { isHolder, vanishedHolders } from './file-holders.ts'
 import { forgetInventory, writtenIn } from './inventory.ts'
 
 /** Each component keeps this many of its newest directories, besides those that are in use. */
@@ -39,14 +39,17 @@ export async function pruneReleases(home: Home, spared: readonly string[]): Prom
     [...applied, ...replicas].map(({ launch }) => releasePath(home, id, launch.content)),
   )
   const inUse = new Set([...running, ...spared])
-  for (const paths of Map.groupBy(listReleasePaths(home), dirname).values()) {
+  for (const [set, paths] of Map.groupBy(listReleasePaths(home), dirname)) {
+    // Their records keep the component from starting empty, and lead to the files if these come back.
+    const vanished = vanishedHolders(home, `${setPrefix}${basename(set)}`)
     const newest = paths
       .filter((path) => inUse.has(path) || wasReleased(home, basename(path)))
       .flatMap((path) => readBuiltRelease(path) ?? [])
       .toSorted((a, b) => b.builtAtMs - a.builtAtMs)
       .slice(0, keptReleases)
       .map(({ path }) => path)
-    const isHolding = (path: string) => isHolder(path) && readBuiltRelease(path) !== undefined
+    const isHolding = (path: string) =>
+      vanished.includes(path) || (isHolder(path) && readBuiltRelease(path) !== undefined)
     for (const path of paths)
       if (!inUse.has(path) && !newest.includes(path) && !isHolding(path)) await deleteRelease(home, path)
   }

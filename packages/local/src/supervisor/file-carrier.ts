@@ -1,5 +1,6 @@
 import type { Home } from '../files/home.ts'
 import { carryFilesTo, exchangeFiles } from '../releases/carry-files.ts'
+import { recordWrittenFiles } from '../releases/left-files.ts'
 import type { DesiredReplica } from '../state/desired-set.ts'
 import { runsFromRelease } from '../state/release-directories.ts'
 
@@ -37,6 +38,7 @@ export class FileCarrier implements Disposable {
     const startedAtMs = performance.now()
     try {
       if (exchangeFiles(this.#stateOf(id, ended))) this.#schedule(id, (performance.now() - startedAtMs) * pauseFactor)
+      if (ended !== undefined) recordWrittenFiles(this.#home, id)
     } catch (error) {
       this.#options.onError(id, error)
       this.#schedule(id, retryMs)

@@ -18,6 +18,7 @@ import { keptLogs, readLogs } from '../logs/read-logs.ts'
 import { removeStackNetwork } from '../processes/container-network.ts'
 import { findContainerRuntime } from '../processes/container-runtime.ts'
 import { findSigners } from '../processes/stray-processes.ts'
+import { findLeftFiles } from '../releases/left-files.ts'
 import { findSecretKeys } from '../revisions/find-secret-keys.ts'
 import { inheritedFrom } from '../revisions/inherited-variables.ts'
 import { withInterpreter } from '../revisions/interpreter.ts'
@@ -220,7 +221,11 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
       if (compare !== 'all' || wanted.length === 0) return observation
       const { fileChanges, advice: ofCode = [] } = await adviceOn(revisionContext, wanted, prepared)
       const advice = [...voteWarnings(home, wanted), ...ofCode]
-      return { ...observation, fileChanges, advice, vanishedData: await findVanishedData(home, wanted) }
+      const leftFiles = findLeftFiles(
+        home,
+        wanted.map(({ id }) => id),
+      )
+      return { ...observation, fileChanges, advice, leftFiles, vanishedData: await findVanishedData(home, wanted) }
     },
 
     async applied({ signal }) {

@@ -8,11 +8,13 @@ import type { LostSetup, RepeatedSetup } from '@windlass/target/release-queries'
 import type { Resource } from '@windlass/target/resource'
 import type { Home } from '../files/home.ts'
 import { isRunning } from '../processes/process-identity.ts'
+import { vanishedHolders } from '../releases/file-holders.ts'
 import { recordLostData } from '../state/backup-times.ts'
 import { type DesiredReplica, type Launch, readDesiredSet } from '../state/desired-set.ts'
 import { finishedJobsNeeding, forgetJobsNeeding } from '../state/finished-jobs.ts'
 import { leaveOutputsToRelease, readOutputsSince } from '../state/job-outputs.ts'
 import { readRepeatedLosses, readSetupLosses, type SetupLoss } from '../state/lost-setups.ts'
+import { appOf } from '../state/release-directories.ts'
 import { processSetOf } from '../state/render-desired.ts'
 import { readSetStatus } from '../state/set-status.ts'
 import { isStopped } from '../state/stops.ts'
@@ -30,8 +32,11 @@ import { type DataOwner, findTotalLoss, lostPlacesOf, recordTotalLoss } from '..
 /** Finds the replicas whose data has vanished, also since `down`. */
 export async function findVanishedData(home: Home, wanted: readonly Resource[]): Promise<Observation['vanishedData']> {
   const found = []
-  for (const owner of wanted.flatMap(ownersIn))
-    found.push({ replica: owner.name, places: await lostPlacesOf(home, owner) })
+  for (const resource of wanted) {
+    const builds = vanishedHolders(home, resource.id).map(appOf)
+    for (const owner of ownersIn(resource))
+      found.push({ replica: owner.name, places: [...(await lostPlacesOf(home, owner)), ...builds] })
+  }
   return found.filter(({ places }) => places.length > 0)
 }
 

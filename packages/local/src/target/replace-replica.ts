@@ -1,11 +1,13 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { buildIdVariable } from '@windlass/interfaces/process-environment'
 import type { Home } from '../files/home.ts'
-import { readDesiredSet } from '../state/desired-set.ts'
+import { type DesiredReplica, readDesiredSet } from '../state/desired-set.ts'
+import { lostData } from '../state/missing-data.ts'
 import type { ReplicaStatus, SetStatus } from '../state/set-status.ts'
 import { swapOrdinal } from '../state/side-by-side.ts'
 import { isHeldByVoteGuard } from '../state/stops.ts'
 import { wantPredecessorEnded, wantReplaced } from '../state/want.ts'
+import { findMissingData } from '../supervisor/guards/data-guard.ts'
 import { acceptLosses } from './lost-data.ts'
 
 /** Asks the supervisor to replace a replica, or to end a predecessor. Returns a test of whether its successor has started, which throws if it cannot. */
@@ -23,7 +25,8 @@ export async function replaceReplica(
     return (status) => status.generation >= generation && status.replicas.length === 1
   }
   const replaced = replicas.filter((one) => one.ordinal === ordinal)
-  if (!how.restart) await acceptLosses(home, { id, replicas }, replaced)
+  if (how.restart) for (const replica of replaced) await refuseStartWithoutData(home, replica)
+  else await acceptLosses(home, { id, replicas }, replaced)
   const { generation, replica } = wantReplaced(home, id, ordinal, how)
   return (status) => {
     const seen = status.replicas.find((one) => one.ordinal === ordinal)
@@ -32,6 +35,22 @@ export async function replaceReplica(
     if (seen.readiness.state === 'failed' && seen.startedAtMs === null) throw notStarted(seen)
     return seen.startedAtMs !== null
   }
+}
+
+/** A process that runs keeps its open files and mounts, so it must not be stopped for a start that would be refused. */
+async function refuseStartWithoutData(home: Home, replica: DesiredReplica): Promise<void> {
+  const { name, launch, care } = replica
+  const ofBackedUp = care.isBackedUp ? await lostData(name, launch) : undefined
+  const detail = ofBackedUp ?? (await findMissingData(home, replica))?.finding.detail
+  if (detail === undefined) return
+  throw new CodedError(
+    'LOCAL_REPLICA_NOT_STARTED',
+    `${name} was left as it is, because it could not start again: ${detail}`,
+    {
+      hint: 'Correct the cause, and run the command again.',
+      details: { reason: 'DataLost' },
+    },
+  )
 }
 
 function notStarted(seen: ReplicaStatus): CodedError {

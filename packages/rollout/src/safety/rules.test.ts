@@ -56,6 +56,14 @@ test('other data stays behind only with a consent, and a stateless service is re
   expect(plan.operations.find(({ id }) => id === 'remove:sim/api')?.phase).toBe('removal')
 })
 
+test('a workload loses its volume only with a consent, unless another one gets it', async () => {
+  const { deploy } = await running({ name: 'web', volume: 'media' })
+  await expect(deploy([{ name: 'web' }])).rejects.toThrow(/web would have no volume at .* the volume claim media/)
+  expect(await deploy([{ name: 'web' }, { name: 'files', volume: 'media' }])).toMatchObject({ state: 'deployed' })
+  const { plan } = await deploy([{ name: 'web' }, { name: 'files' }], { consents: new Set(['new-data']) })
+  expect(plan.warnings.join()).toMatch(/You have accepted that .*files would have no volume/)
+})
+
 test('a rollback that must not return to a former signer restores the others, and keeps the successor', async () => {
   const first = [signer, { name: 'api', version: 1 }]
   const { deploy, auditor } = await running(...first)

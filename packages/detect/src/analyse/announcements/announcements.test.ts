@@ -7,7 +7,8 @@ import { call, coin, smallPipeline, subjectsOfChain, transferLog } from '../../.
 import { temporaryDirectory } from '../../../testing/temporary-directory.ts'
 import { addressFrom, usdc } from '../../../testing/wallet-chain.ts'
 
-const [hot, cold, thief, escrow] = ['hot', 'cold', 'thief', 'escrow'].map(addressFrom)
+const [hot, cold, thief] = ['hot', 'cold', 'thief'].map(addressFrom) as [string, string, string]
+const escrow = addressFrom('escrow')
 const ownAddresses = [
   { name: 'hot wallet', address: hot, announces: true },
   { name: 'cold wallet', address: cold },

@@ -1,6 +1,6 @@
 import { beforeEach, expect, test, vi } from 'vitest'
 import { redisSpace, savedByRules } from '../../../testing/redis-space.ts'
-import { runDetector } from '../../../testing/running-detector.ts'
+import { runDetector, type Settings } from '../../../testing/running-detector.ts'
 import { servicesOf } from '../../../testing/services.ts'
 import { temporaryDirectory } from '../../../testing/temporary-directory.ts'
 import { Topic } from '../../../testing/topic.ts'
@@ -10,7 +10,7 @@ const { brokers, redisUrl, missing } = servicesOf(process.env)
 
 beforeEach(({ skip }) => skip(missing !== undefined, missing))
 
-const eventually = (check) => vi.waitFor(check, { timeout: 120_000, interval: 50 })
+const eventually = (check: () => Promise<void>) => vi.waitFor(check, { timeout: 120_000, interval: 50 })
 
 test.each([false, true])(
   'a topic whose producer stops is blind, also after a restart, until it goes on (parallelScoring: %s)',
@@ -23,7 +23,7 @@ test.each([false, true])(
       return JSON.stringify({ ...message, blockNumber: `${height}`, timestamp })
     })
     let aheadMs = 0
-    const settings = { role: 'consumer', sources: [topic.source], parallelScoring, redis: redis.config }
+    const settings: Settings = { role: 'consumer', sources: [topic.source], parallelScoring, redis: redis.config }
     const options = { dataDir: directory.path, settings, now: () => Date.now() + aheadMs }
     const blind = {
       conditions: [
@@ -36,7 +36,7 @@ test.each([false, true])(
       await using consumer = await runDetector(options)
       await eventually(async () => expect((await consumer.status()).transactionsScored).toBe(100))
       // The blocks before 99 are a day old, so a small age shows that the rules have read them all.
-      await eventually(async () => expect((await consumer.status()).sources[0].blockAgeSeconds).toBeLessThan(600))
+      await eventually(async () => expect((await consumer.status()).sources[0]?.blockAgeSeconds).toBeLessThan(600))
       expect((await consumer.status()).problems).toEqual([])
       if (parallelScoring)
         await eventually(async () => expect(await savedByRules(redis.config, topic.source.topic)).toBe(100))

@@ -1,18 +1,21 @@
 import { expect, test } from 'vitest'
+import type { FeatureSubject } from '../features/feature-subject.ts'
 import { BlockFlow } from './block-flow.ts'
 
 const minuteMs = 60_000
 
+const inBlock = (height: number, atSeconds: number) =>
+  ({ transaction: { blockNumber: BigInt(height), timestampSeconds: BigInt(atSeconds) } }) as FeatureSubject
+
 /** Gives the flow two transactions of each height. Blocks are twelve seconds apart, and are read when they are made. */
-function feed(flow, heights, readAtMs = (height) => height * 12_000) {
-  for (const height of heights) {
-    const subject = { transaction: { blockNumber: BigInt(height), timestampSeconds: BigInt(height * 12) } }
-    flow.note([subject, subject], readAtMs(height))
-  }
+function feed(flow: BlockFlow, heights: readonly number[], readAtMs = (height: number) => height * 12_000) {
+  for (const height of heights)
+    flow.note([inBlock(height, height * 12), inBlock(height, height * 12)], readAtMs(height))
   return flow
 }
 
-const range = (from, to, step = 1) => Array.from({ length: (to - from) / step + 1 }, (_, index) => from + index * step)
+const range = (from: number, to: number, step = 1) =>
+  Array.from({ length: (to - from) / step + 1 }, (_, index) => from + index * step)
 
 test('a topic that brought nearly every block is blind after ten minutes without one, until the next', () => {
   const heights = range(1, 100).filter((height) => height % 30 !== 0)
@@ -49,7 +52,7 @@ test('an outage of the producer is forgotten after ten minutes of blocks', () =>
 
 test('one message with a wrong height does not hide the blocks after it', () => {
   const flow = feed(new BlockFlow(undefined), range(1, 100))
-  flow.note([{ transaction: { blockNumber: 9_000_000n, timestampSeconds: 1_200n } }], 20 * minuteMs)
+  flow.note([inBlock(9_000_000, 1_200)], 20 * minuteMs)
   expect(feed(flow, range(101, 200)).judge(41 * minuteMs)).toBeUndefined()
   expect(flow.judge(50 * minuteMs)).toMatchObject({ fromHeight: 201 })
 })

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { InvalidMessages } from './invalid-messages.ts'
 
 /** Returns the judge after a thousand messages with one dead letter at each of the times. */
-function afterLettersAt(...seconds) {
+function afterLettersAt(...seconds: number[]) {
   const invalid = new InvalidMessages()
   for (const second of seconds) invalid.note(1_000, ['no JSON'], second * 1_000)
   return invalid
@@ -18,7 +18,7 @@ test('dead letters that keep coming for a minute raise one alarm, at any share',
 })
 
 test.each([[[0]], [[0, 61, 122, 183]]])('stray messages at the seconds %j raise none', (seconds) => {
-  expect(afterLettersAt(...seconds).judge(seconds.at(-1) * 1_000)).toBeUndefined()
+  expect(afterLettersAt(...seconds).judge(Math.max(...seconds) * 1_000)).toBeUndefined()
 })
 
 test('a batch that is mostly invalid raises an alarm at once', () => {

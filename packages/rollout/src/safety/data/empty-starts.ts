@@ -17,7 +17,7 @@ import {
 
 /* Finds the workloads that would start without the data that they had. Signers have stricter rules of their own. */
 
-type Loss = Omit<EmptyStart, 'holder' | 'isHarmless'> & { readonly hasCopy?: boolean }
+type Loss = Omit<EmptyStart, 'holder' | 'isHarmless'> & Partial<Pick<EmptyStart, 'isHarmless'>>
 
 /** Lists them for a release, whether or not its plan starts them. Pure. */
 export function findEmptyStarts(situation: Situation, wanted: DescribedRelease): readonly EmptyStart[] {
@@ -29,10 +29,11 @@ export function findEmptyStarts(situation: Situation, wanted: DescribedRelease):
         ...vanishedPlaces(holder, situation),
         ...deletedClaims(holder, situation),
         ...leftData(holder, situation, wanted),
+        ...droppedMount(holder, situation),
         ...movedMount(holder, situation),
       ]
       const isReplaceable = hasReplaceableData(holder.component, components)
-      return losses.map(({ hasCopy, ...loss }) => ({ ...loss, holder, isHarmless: isReplaceable || hasCopy === true }))
+      return losses.map((loss) => ({ ...loss, holder, isHarmless: isReplaceable || loss.isHarmless === true }))
     })
 }
 
@@ -43,7 +44,7 @@ function vanishedPlaces(holder: Holder, { observation }: Situation): readonly Lo
   return lost.map(({ replica, places }) => ({
     why: `the data of ${replica} in ${places.join(', ')} has vanished`,
     remedy: `Mount its disk, put the data back, or run \`windlass restore ${replica}\` if it has a backup.`,
-    hasCopy: lost.length < names.length,
+    isHarmless: lost.length < names.length,
   }))
 }
 
@@ -73,32 +74,62 @@ export function keptClaims(
 
 /** A workload gets a new, empty place while the release drops a filled one: its own, or that of a removed one of the same kind. */
 function leftData(holder: Holder, situation: Situation, wanted: DescribedRelease): readonly Loss[] {
-  const former = [...situation.present, ...situation.absent]
-  const placesOf = (holders: readonly Holder[]) => holders.flatMap(({ data, inputs }) => [...data, ...inputs])
-  const gained = dataExcept(holder.data, placesOf(former))
-  if (gained.length === 0 || !gained.some((claim) => isVacant(situation, claim))) return []
-  const { components } = storedStack(wanted.description)
+  const gained = dataExcept(holder.data, placesOf([...situation.present, ...situation.absent]))
+  if (!gained.some((claim) => isVacant(situation, claim))) return []
   const earlier = storedStack(lastDeployed(situation.releases ?? [])?.description).components
-  const { formerName = holder.component, kind } = components[holder.component] ?? {}
-  const isNew = !former.some(({ id }) => id === holder.id)
-  // `renameRule` judges a component that has dropped its first name.
-  if (isNew && earlier[formerName]?.formerName !== undefined) return []
-  const isReplaced = (other: Holder) =>
-    !other.isJob && earlier[other.component]?.kind === kind && !situation.wanted.some(({ id }) => id === other.id)
-  const isPredecessor = (other: Holder) => (isNew ? isReplaced(other) : other.id === holder.id)
-  return former.filter(isPredecessor).flatMap((other) => {
-    const left = dataExcept(dataOf(situation, other), placesOf(situation.wanted)).filter((one) =>
-      isFilled(situation, one),
-    )
-    if (left.length === 0 || maySign(other.signs)) return []
+  return predecessorsOf(holder, situation, wanted).flatMap((other) => {
+    const files = situation.observation.leftFiles?.[other.resource]
+    const places = [claimsInWords(leftClaims(other, situation)), files].filter(Boolean)
+    if (places.length === 0 || maySign(other.signs)) return []
     const isRenamed = other.component !== holder.component
     return {
-      why: `${holder.name} would start empty, while the data of ${other.name} stays in ${claimsInWords(left)}`,
+      why: `${holder.name} would start empty, while the data of ${other.name} stays in ${places.join(' and ')}`,
       remedy: isRenamed
         ? `If you have renamed it, set \`formerName: ${earlier[other.component]?.formerName ?? other.component}\` on ${holder.component}.`
         : 'Keep the former volume or path, or copy the data to the new one first.',
     }
   })
+}
+
+/** Returns the earlier version of a workload. For a new one, it returns those of its kind that the release removes. */
+function predecessorsOf(holder: Holder, situation: Situation, wanted: DescribedRelease): readonly Holder[] {
+  const former = [...situation.present, ...situation.absent]
+  const own = former.filter(({ id }) => id === holder.id)
+  if (own.length > 0) return own
+  const earlier = storedStack(lastDeployed(situation.releases ?? [])?.description).components
+  const { formerName = holder.component, kind } = storedStack(wanted.description).components[holder.component] ?? {}
+  // `renameRule` judges a component that has dropped its first name.
+  if (earlier[formerName]?.formerName !== undefined) return []
+  return former.filter(
+    ({ id, isJob, component }) =>
+      !isJob && earlier[component]?.kind === kind && !situation.wanted.some((one) => one.id === id),
+  )
+}
+
+/** Returns the filled places of a workload that nothing in the release uses. */
+function leftClaims(holder: Holder, situation: Situation): readonly Claim[] {
+  return dataExcept(dataOf(situation, holder), placesOf(situation.wanted)).filter((one) => isFilled(situation, one))
+}
+
+function placesOf(holders: readonly Holder[]): readonly Claim[] {
+  return holders.flatMap(({ data, inputs }) => [...data, ...inputs])
+}
+
+/** A workload loses a volume, and gets nothing at its path. A directory of the machine is often code that moves into the image. */
+function droppedMount(holder: Holder, situation: Situation): readonly Loss[] {
+  const earlier = situation.deployed.find(({ id }) => id === holder.id)
+  const isCovered = (at: string) => holder.mountPoints.some((one) => `${at}/`.startsWith(`${one.at}/`))
+  const isMoved = (volume: string) => holder.mountPoints.some((one) => one.volume === volume)
+  const dropped = earlier?.mountPoints.filter(({ at, volume }) => !isCovered(at) && !isMoved(volume)) ?? []
+  const left = earlier && dropped.length > 0 ? leftClaims(earlier, situation) : []
+  if (left.length === 0) return []
+  return [
+    {
+      why: `${holder.name} would have no volume at ${dropped.map(({ at }) => at).join(', ')}, while its data stays in ${claimsInWords(left)}`,
+      remedy: 'Keep the volume.',
+      isHarmless: left.every(({ kind }) => kind === 'path'),
+    },
+  ]
 }
 
 function movedMount(holder: Holder, { deployed }: Situation): readonly Loss[] {

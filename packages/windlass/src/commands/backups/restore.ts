@@ -240,10 +240,16 @@ async function finished(opened: OpenedBackups, restores: readonly Restore[], end
 
 /** Runs the gates of the release, if its replicas run with the restored data. */
 async function verifyRestored(
-  { target, release }: OpenedBackups,
+  { target, volumes, release }: OpenedBackups,
   { context, action, unverifiedChecks, hasStoppedStore }: Ending,
 ): Promise<CommandResult> {
-  if (!release.isApplied) return done({ state: 'restored' }, ['the data is restored; deploy the stack now'])
+  const { resources } = await target.observe({ isQuick: true, signal: context.interruption.force })
+  // A deploy leaves out a component whose data is missing.
+  const isLeftOut = volumes
+    .backedUp(release.rendered)
+    .some(({ resource }) => !resources.some(({ id }) => id === resource))
+  if (!release.isApplied || isLeftOut)
+    return done({ state: 'restored' }, ['the data is restored; deploy the stack now'])
   if (hasStoppedStore)
     return done({ target: target.description, release: release.number, state: 'completed' }, [
       'no gate was awaited; run `windlass verify` once everything is started',
