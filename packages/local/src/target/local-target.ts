@@ -18,7 +18,6 @@ import { keptLogs, readLogs } from '../logs/read-logs.ts'
 import { removeStackNetwork } from '../processes/container-network.ts'
 import { findContainerRuntime } from '../processes/container-runtime.ts'
 import { findSigners } from '../processes/stray-processes.ts'
-import { findLeftFiles } from '../releases/left-files.ts'
 import { findSecretKeys } from '../revisions/find-secret-keys.ts'
 import { inheritedFrom } from '../revisions/inherited-variables.ts'
 import { withInterpreter } from '../revisions/interpreter.ts'
@@ -74,13 +73,7 @@ import { CpuMeter, surveyHome } from './home/survey-home.ts'
 import { inspectData } from './inspect-data.ts'
 import { createLeaseLock } from './lease-lock.ts'
 import type { LocalOperations } from './local-operations.ts'
-import {
-  acceptLossesOfApplied,
-  findLostSetups,
-  findRepeatedSetups,
-  findVanishedData,
-  voteWarnings,
-} from './lost-data.ts'
+import { acceptLossesOfApplied, findLostSetups, findMissedData, findRepeatedSetups, voteWarnings } from './lost-data.ts'
 import { runNodeTask } from './node-task.ts'
 import { forgottenProcessNotes, notesOf } from './notes.ts'
 import { observeHome, watchHome } from './observe.ts'
@@ -221,11 +214,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
       if (compare !== 'all' || wanted.length === 0) return observation
       const { fileChanges, advice: ofCode = [] } = await adviceOn(revisionContext, wanted, prepared)
       const advice = [...voteWarnings(home, wanted), ...ofCode]
-      const leftFiles = findLeftFiles(
-        home,
-        wanted.map(({ id }) => id),
-      )
-      return { ...observation, fileChanges, advice, leftFiles, vanishedData: await findVanishedData(home, wanted) }
+      return { ...observation, fileChanges, advice, ...(await findMissedData(home, wanted)) }
     },
 
     async applied({ signal }) {

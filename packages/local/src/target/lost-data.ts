@@ -9,6 +9,7 @@ import type { Resource } from '@windlass/target/resource'
 import type { Home } from '../files/home.ts'
 import { isRunning } from '../processes/process-identity.ts'
 import { vanishedHolders } from '../releases/file-holders.ts'
+import { findLeftFiles } from '../releases/left-files.ts'
 import { recordLostData } from '../state/backup-times.ts'
 import { type DesiredReplica, type Launch, readDesiredSet } from '../state/desired-set.ts'
 import { finishedJobsNeeding, forgetJobsNeeding } from '../state/finished-jobs.ts'
@@ -29,15 +30,19 @@ import {
 import { unguardedVoteWarnings } from '../supervisor/guards/last-votes.ts'
 import { type DataOwner, findTotalLoss, lostPlacesOf, recordTotalLoss } from '../supervisor/guards/total-loss.ts'
 
-/** Finds the replicas whose data has vanished, also since `down`. */
-export async function findVanishedData(home: Home, wanted: readonly Resource[]): Promise<Observation['vanishedData']> {
+/** Finds what the `wanted` sets would miss: data that has vanished, also since `down`, and the files that other sets leave. */
+export async function findMissedData(
+  home: Home,
+  wanted: readonly Resource[],
+): Promise<Pick<Observation, 'vanishedData' | 'leftFiles'>> {
   const found = []
   for (const resource of wanted) {
     const builds = vanishedHolders(home, resource.id).map(appOf)
     for (const owner of ownersIn(resource))
       found.push({ replica: owner.name, places: [...(await lostPlacesOf(home, owner)), ...builds] })
   }
-  return found.filter(({ places }) => places.length > 0)
+  const ids = wanted.map(({ id }) => id)
+  return { vanishedData: found.filter(({ places }) => places.length > 0), leftFiles: findLeftFiles(home, ids) }
 }
 
 /** Warnings for a plan about the replicas that have voted, and whose last vote is no longer guarded. */
