@@ -110,6 +110,31 @@ test('with a watcher, data is copied, proven and restored, a restore is undone, 
   expect((await place.run(['health'])).stdout).not.toContain('yearly has not run')
 })
 
+test('a database that `up` has left out for its lost data is restored, and starts with the next `up`', async (context) => {
+  requireProgram(context, 'restic', /restic (0\.(1[7-9]|[2-9]\d)|[1-9])/)
+  await using place = await Place.make()
+  const { api, trafficMetrics } = place.ports
+  const copies = { to: join(place.directory, 'copies'), password: { from: 'file', path: 'password' } }
+  const backup = { method: 'copy', copies, stop: true }
+  const components = {
+    store: { kind: 'database', run: [process.execPath, 'store.cjs'], ports: { http: api }, backup },
+    watcher: { kind: 'watcher', ports: { api: trafficMetrics }, notify: [] },
+  }
+  place.write('windlass.yaml', JSON.stringify({ name: 'shop', components }))
+  place.write('store.cjs', store)
+  place.write('password', 'first-password\n')
+  await place.done(['up', '--detach'])
+  place.write('home/data/store-0/rows', 'a')
+  await place.done(['backup'])
+  await place.done(['down', '--yes'])
+  rmSync(join(place.home, 'data/store-0'), { recursive: true })
+
+  expect((await place.run(['up', '--detach'])).exitCode).toBe(1)
+  expect((await place.done(['restore', 'store', '--yes'])).stdout).toContain('deploy the stack now')
+  await place.done(['up', '--detach'])
+  expect(await (await fetch(`http://127.0.0.1:${api}/`)).text()).toBe('a')
+})
+
 test('a node behind an ingress answers under its host, and signs for no account', async (context) => {
   requireProgram(context, 'caddy', /2\.\d+/)
   await using place = await Place.make()
