@@ -1,5 +1,5 @@
 import type { Alarm, WatchEvent } from '@windlass/interfaces/watcher-report'
-import type { IncidentChange, IncidentLook } from './incidents.ts'
+import { type IncidentChange, type IncidentLook, presentTitle } from './incidents.ts'
 import type { WatchState } from './watch-state.ts'
 
 type Incident = IncidentChange['incident']
@@ -24,10 +24,10 @@ export class Acknowledgements {
     const reminders = [...this.#reminders]
       .filter(([, seenAtMs]) => nowMs - seenAtMs < remindedMs)
       .flatMap(([title]) => events.findLast((event) => event.title === title) ?? [])
-    return [...incidents.open, ...reminders].map(({ id, title }) => ({
-      id,
-      title,
-      acknowledgedUntilMs: acknowledged.find((one) => one.id === id)?.untilMs,
+    return [...incidents.open, ...reminders].map((alarm) => ({
+      id: alarm.id,
+      title: presentTitle(alarm),
+      acknowledgedUntilMs: acknowledged.find(({ id }) => id === alarm.id)?.untilMs,
     }))
   }
 

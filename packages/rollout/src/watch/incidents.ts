@@ -123,6 +123,11 @@ export function followIncidents(incidents: Incidents, look: IncidentLook): reado
   })
 }
 
+/** An incident stays open for a while after its cause, in case that returns. Its title then says so. */
+export function presentTitle({ title, quietSinceMs }: Pick<Incident, 'title' | 'quietSinceMs'>): string {
+  return quietSinceMs === undefined ? title : `No longer seen: ${title}`
+}
+
 /** The troubles of a poll that no message has named yet. */
 interface News {
   /** Those that belong to no incident, with likely causes first. */

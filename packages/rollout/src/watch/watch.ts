@@ -15,8 +15,9 @@ import { absenceCause, isReboot } from './absence.ts'
 import { Acknowledgements } from './acknowledgements.ts'
 import { addFigures, figuresBetween } from './figures.ts'
 import { failedForeignUpgrades, followForeignUpgrades } from './foreign-upgrades.ts'
-import { followIncidents, type IncidentChange } from './incidents.ts'
+import { followIncidents, type IncidentChange, presentTitle } from './incidents.ts'
 import { keyChanges } from './key-changes.ts'
+import { LastingMisses } from './lasting-misses.ts'
 import { hasFailed, releaseEvent } from './release-event.ts'
 import { withRemembered } from './remembered.ts'
 import { SyncProgress } from './sync-progress.ts'
@@ -69,6 +70,7 @@ export class Watch {
   readonly #found = new Map<string, { readonly troubles: readonly Trouble[]; readonly notes: readonly string[] }>()
   readonly #acknowledgements: Acknowledgements
   readonly #syncs = new SyncProgress()
+  readonly #misses = new LastingMisses()
   #restarts = new Map<string, { readonly restarts: number; readonly endedAtMs: number | undefined }>()
   #latest: ReleaseSnapshot | undefined
   #actions: readonly Action[] = []
@@ -163,9 +165,10 @@ export class Watch {
         ? { ...trouble, isCritical: true, urgency: 'urgent' }
         : trouble
     const others = [...this.#found.values()].flatMap(({ troubles }) => troubles)
-    const troubles = [...seen.map(escalated), ...others].filter(
+    const unexcused = [...seen.map(escalated), ...others].filter(
       ({ component, urgency }) => urgency === 'urgent' || !isChanged(component),
     )
+    const troubles = [...unexcused, ...this.#misses.follow(snapshot, words)]
     const changes = followIncidents(this.state.incidents, {
       atMs,
       troubles,
@@ -309,7 +312,7 @@ export function reportOf(
     toMs,
     events: state.events.filter(({ atMs }) => atMs >= fromMs),
     ...figuresBetween(figures, Math.max(fromMs, toMs - keptHours * 60 * minuteMs), toMs),
-    open: state.incidents.open.map(({ title }) => title),
+    open: state.incidents.open.map(presentTitle),
     notes: [],
   }
 }
