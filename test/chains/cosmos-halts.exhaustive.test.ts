@@ -95,3 +95,23 @@ test(
     expect(await network.doubleVotes()).toEqual([])
   },
 )
+
+test('the watcher pages if the network resumes while the validator still migrates its data', long, async (context) => {
+  needsProgram(context, 'minid')
+  await using network = await CosmosNetwork.start({ votingSeconds })
+  await using place = await Place.make()
+  writeStack(place, network)
+  await place.done(['up', '--detach'])
+  const height = await planUpgrade(network)
+  await network.stopOthers()
+  const run = minidWith([...versions.v2, 'MINID_MIGRATION_SECONDS=90'])
+  writeStack(place, network, { height, run, resumeSeconds: 20 })
+  await place.done(['deploy', '--at-halt'])
+  await network.startOthers(versions.v1)
+  await passHalt(network, height)
+
+  const events = async () => (await place.done(['events'])).stdout
+  await expect.poll(events, patiently).toMatch(/validator-0 has missed \d+ blocks in a row while its network advances/)
+  expect(await healthText(place)).toContain('under way')
+  await expect.poll(() => healthText(place), patiently).toMatch(/\bhealthy: release/)
+})
