@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { CodedError } from '@windlass/errors/coded-error'
 import { buildIdVariable } from '@windlass/interfaces/process-environment'
 import type { Home } from '../files/home.ts'
@@ -7,7 +8,7 @@ import type { ReplicaStatus, SetStatus } from '../state/set-status.ts'
 import { swapOrdinal } from '../state/side-by-side.ts'
 import { isHeldByVoteGuard } from '../state/stops.ts'
 import { wantPredecessorEnded, wantReplaced } from '../state/want.ts'
-import { findMissingData } from '../supervisor/guards/data-guard.ts'
+import { findMissingData, lostDataOf } from '../supervisor/guards/data-guard.ts'
 import { acceptLosses } from './lost-data.ts'
 
 /** Asks the supervisor to replace a replica, or to end a predecessor. Returns a test of whether its successor has started, which throws if it cannot. */
@@ -40,6 +41,8 @@ export async function replaceReplica(
 /** A process that runs keeps its open files and mounts, so it must not be stopped for a start that would be refused. */
 async function refuseStartWithoutData(home: Home, replica: DesiredReplica): Promise<void> {
   const { name, launch, care } = replica
+  // A program may have emptied its directory itself, a moment ago.
+  if ((await lostDataOf(home, replica)).some((place) => existsSync(place))) return
   const ofBackedUp = care.isBackedUp ? await lostData(name, launch) : undefined
   const detail = ofBackedUp ?? (await findMissingData(home, replica))?.finding.detail
   if (detail === undefined) return

@@ -109,7 +109,7 @@ describe('a service whose new versions are tried first', () => {
         : []
     })
     expect(waits).toEqual([
-      ['store', 5, 35],
+      ['store', 5, 305],
       ['api', seconds, seconds + 30],
     ])
   })
