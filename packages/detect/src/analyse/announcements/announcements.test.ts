@@ -119,6 +119,11 @@ test.each([
     { to: usdc, input: call('a9059cbb', cold, 9), logs: [transferLog(usdc, hot, cold, 9)] },
     false,
   ],
+  [
+    'a withdrawal to the wallet',
+    { to: escrow, input: call('f3fef3a3', hot, 9), logs: [transferLog(usdc, escrow, hot, 9)] },
+    false,
+  ],
   ['a failed call', { to: escrow, input: call('f3fef3a3', thief, 3), isFailed: true }, false],
   ['a cancellation', { to: hot }, false],
   ['a revocation', { to: usdc, input: call('095ea7b3', thief, 0) }, false],
@@ -136,6 +141,13 @@ test('a flood is folded, except for a payment that is much larger', () => {
     ...Array(10).fill('folded'),
     'critical',
   ])
+})
+
+test('calls without visible effects do not fold a theft from another contract', () => {
+  const opaque = { from: hot, to: escrow, input: '0x12345678' }
+  const theft = { ...opaque, logs: [transferLog(usdc, escrow, thief, 89_000e6)] }
+  const last = analyze([opaque, opaque, opaque, opaque, theft]).at(-1)
+  expect([last?.folded, last?.alert?.explanation]).toEqual([undefined, expect.stringMatching(/moved 89,000 USDC/)])
 })
 
 test('an announced payment still meets the limits', async () => {

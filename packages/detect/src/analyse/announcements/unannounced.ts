@@ -32,10 +32,10 @@ export function unannounced(event: ChainEvent, paid: OwnPayments, context: Party
     ...approvals.map((approval) => approvalText(approval, context)),
     ...controls.map(({ owner, spender }) => `gave ${shortAddress(spender)} control of ${shortAddress(owner)}`),
   ]
-  if (acts.length === 0 && event.target !== undefined && mayUseRights(event, context))
-    acts.push(`called the contract ${shortAddress(event.target)}`)
+  const used = acts.length === 0 ? usedRights(event, context) : undefined
+  if (used !== undefined) acts.push(used.act)
   if (acts.length === 0) return undefined
-  const movement = largestOf(losses, (loss) => assets.usdOf(loss) ?? Number.MIN_VALUE)
+  const movement = used?.movement ?? largestOf(losses, (loss) => assets.usdOf(loss) ?? Number.MIN_VALUE)
   const thief = movement?.to ?? [...approvals, ...controls][0]?.spender
   return {
     detector: 'unannounced',
@@ -58,9 +58,21 @@ function otherOutflowsIn(event: ChainEvent, { own }: PartyContext): Movement[] {
   )
 }
 
-/** Returns whether a call may spend what another contract holds for the sender, such as a deposit or a customer's allowance. */
-function mayUseRights(event: ChainEvent, { own }: PartyContext): boolean {
-  const { target, movements, subject } = event
-  if (subject.transaction.isFailed || target === undefined || own.isListed(target)) return false
-  return mayTrade(event) || movements.some(({ to, amount }) => amount > 0 && !own.isListed(to))
+/** Describes a call that may spend what another contract holds for the sender, such as a deposit or a customer's allowance. */
+function usedRights(
+  event: ChainEvent,
+  { own, assets }: PartyContext,
+): { act: string; movement?: Movement } | undefined {
+  const { target, movements, wraps, subject } = event
+  if (subject.transaction.isFailed || target === undefined || own.isListed(target)) return undefined
+  const moved = movements.filter(({ amount }) => amount > 0)
+  const toOthers = moved.filter(({ to }) => !own.isListed(to))
+  const movement = largestOf(toOthers, (one) => assets.usdOf(one) ?? Number.MIN_VALUE)
+  if (movement !== undefined) {
+    const act = `moved ${ownerAmountText(movement, assets)} from ${shortAddress(movement.from)} to ${shortAddress(movement.to)}`
+    return { act, movement }
+  }
+  // Without traces, coins that a contract pays out are not seen.
+  const isExplained = moved.length + wraps.length > 0
+  return mayTrade(event) && !isExplained ? { act: `called ${shortAddress(target)}` } : undefined
 }
