@@ -31,7 +31,7 @@ export interface Observation {
   readonly fileChanges?: Readonly<Record<string, readonly FileChange[]>> | undefined
   /** The replicas of the requested resources that have lost their data, also since `down`, with the paths or volumes that held it. */
   readonly vanishedData?: readonly { readonly replica: string; readonly places: readonly string[] }[] | undefined
-  /** Where a resource that is not among the requested ones has left the files that it wrote beside its code, by its id. */
+  /** Where a resource has files that it wrote beside its code, and that none of the requested resources would get, by its id. */
   readonly leftFiles?: Readonly<Record<string, string>> | undefined
   /** Warnings for a plan with the requested resources that only the target can give. */
   readonly advice?: readonly string[] | undefined

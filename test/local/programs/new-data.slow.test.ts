@@ -91,10 +91,12 @@ async function withUploads(place: Place) {
   }
 }
 
-test('a renamed service does not start without the files that it has written', async () => {
+test('a service that is renamed or loses `prepare` does not start without the files that it has written', async () => {
   await using place = await Place.make()
   await using project = await withUploads(place)
   const { windlass, describe, web, expectUploads } = project
+  describe({}, { web: { ...web, prepare: undefined } })
+  expect(await windlass('deploy')).toMatch(/^1 .*web would run without `prepare`/s)
   describe({}, { app: web })
   expect(await windlass('deploy')).toMatch(/^1 .*app would start empty.*formerName: web.*--accept-new-data/s)
   describe({}, { app: { ...web, formerName: 'web' } })
@@ -111,6 +113,10 @@ test('a service whose builds have vanished with its files starts once they are b
     await windlass('down --yes')
     renameSync(state, `${state}-aside`)
   }
+  renameSync(state, `${state}-aside`)
+  expect(await windlass('restart web')).toMatch(/^1 .*web-0 was left as it is/s)
+  renameSync(`${state}-aside`, state)
+
   await moveAway()
   for (const _ of ['first', 'second'])
     expect(await windlass('up --detach')).toMatch(/^1 .*the data of web-0 in \S+ has vanished/s)

@@ -41,8 +41,7 @@ export async function findMissedData(
     for (const owner of ownersIn(resource))
       found.push({ replica: owner.name, places: [...(await lostPlacesOf(home, owner)), ...builds] })
   }
-  const ids = wanted.map(({ id }) => id)
-  return { vanishedData: found.filter(({ places }) => places.length > 0), leftFiles: findLeftFiles(home, ids) }
+  return { vanishedData: found.filter(({ places }) => places.length > 0), leftFiles: findLeftFiles(home, wanted) }
 }
 
 /** Warnings for a plan about the replicas that have voted, and whose last vote is no longer guarded. */

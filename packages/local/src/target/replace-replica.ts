@@ -2,8 +2,9 @@ import { existsSync } from 'node:fs'
 import { CodedError } from '@windlass/errors/coded-error'
 import { buildIdVariable } from '@windlass/interfaces/process-environment'
 import type { Home } from '../files/home.ts'
-import { type DesiredReplica, readDesiredSet } from '../state/desired-set.ts'
+import { type DesiredReplica, type Launch, readDesiredSet } from '../state/desired-set.ts'
 import { lostData } from '../state/missing-data.ts'
+import { appOf, releasePath, runsFromRelease } from '../state/release-directories.ts'
 import type { ReplicaStatus, SetStatus } from '../state/set-status.ts'
 import { swapOrdinal } from '../state/side-by-side.ts'
 import { isHeldByVoteGuard } from '../state/stops.ts'
@@ -26,7 +27,7 @@ export async function replaceReplica(
     return (status) => status.generation >= generation && status.replicas.length === 1
   }
   const replaced = replicas.filter((one) => one.ordinal === ordinal)
-  if (how.restart) for (const replica of replaced) await refuseStartWithoutData(home, replica)
+  if (how.restart) for (const replica of replaced) await refuseStartWithoutData(home, id, replica)
   else await acceptLosses(home, { id, replicas }, replaced)
   const { generation, replica } = wantReplaced(home, id, ordinal, how)
   return (status) => {
@@ -39,21 +40,22 @@ export async function replaceReplica(
 }
 
 /** A process that runs keeps its open files and mounts, so it must not be stopped for a start that would be refused. */
-async function refuseStartWithoutData(home: Home, replica: DesiredReplica): Promise<void> {
+async function refuseStartWithoutData(home: Home, id: string, replica: DesiredReplica): Promise<void> {
   const { name, launch, care } = replica
   // A program may have emptied its directory itself, a moment ago.
   if ((await lostDataOf(home, replica)).some((place) => existsSync(place))) return
   const ofBackedUp = care.isBackedUp ? await lostData(name, launch) : undefined
-  const detail = ofBackedUp ?? (await findMissingData(home, replica))?.finding.detail
+  const ofBuild = vanishedBuild(home, id, launch)
+  const detail = ofBackedUp ?? ofBuild ?? (await findMissingData(home, replica))?.finding.detail
   if (detail === undefined) return
-  throw new CodedError(
-    'LOCAL_REPLICA_NOT_STARTED',
-    `${name} was left as it is, because it could not start again: ${detail}`,
-    {
-      hint: 'Correct the cause, and run the command again.',
-      details: { reason: 'DataLost' },
-    },
-  )
+  const message = `${name} was left as it is, because it could not start again: ${detail}`
+  throw new CodedError('LOCAL_REPLICA_NOT_STARTED', message, { hint: 'Correct the cause, and run the command again.' })
+}
+
+function vanishedBuild(home: Home, id: string, launch: Launch): string | undefined {
+  if (!runsFromRelease(launch) || launch.content === undefined) return undefined
+  const app = appOf(releasePath(home, id, launch.content))
+  return existsSync(app) ? undefined : `Its build in ${app} has vanished. Put it back, or run \`windlass deploy\`.`
 }
 
 function notStarted(seen: ReplicaStatus): CodedError {

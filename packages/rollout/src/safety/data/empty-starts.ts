@@ -29,6 +29,7 @@ export function findEmptyStarts(situation: Situation, wanted: DescribedRelease):
         ...vanishedPlaces(holder, situation),
         ...deletedClaims(holder, situation),
         ...leftData(holder, situation, wanted),
+        ...leftBuild(holder, situation),
         ...droppedMount(holder, situation),
         ...movedMount(holder, situation),
       ]
@@ -75,7 +76,7 @@ export function keptClaims(
 /** A workload gets a new, empty place while the release drops a filled one: its own, or that of a removed one of the same kind. */
 function leftData(holder: Holder, situation: Situation, wanted: DescribedRelease): readonly Loss[] {
   const gained = dataExcept(holder.data, placesOf([...situation.present, ...situation.absent]))
-  if (!gained.some((claim) => isVacant(situation, claim))) return []
+  if (!gained.some((claim) => claim.kind === 'anonymous-volume' || isVacant(situation, claim))) return []
   const earlier = storedStack(lastDeployed(situation.releases ?? [])?.description).components
   return predecessorsOf(holder, situation, wanted).flatMap((other) => {
     const files = situation.observation.leftFiles?.[other.resource]
@@ -113,6 +114,17 @@ function leftClaims(holder: Holder, situation: Situation): readonly Claim[] {
 
 function placesOf(holders: readonly Holder[]): readonly Claim[] {
   return holders.flatMap(({ data, inputs }) => [...data, ...inputs])
+}
+
+function leftBuild({ name, resource }: Holder, { observation }: Situation): readonly Loss[] {
+  const directory = observation.leftFiles?.[resource]
+  if (directory === undefined) return []
+  return [
+    {
+      why: `${name} would run without \`prepare\`, while the files that it has written stay in ${directory}`,
+      remedy: 'Keep `prepare`, or stop it and copy those files to its directory first.',
+    },
+  ]
 }
 
 /** A workload loses a volume, and gets nothing at its path. A directory of the machine is often code that moves into the image. */
