@@ -22,10 +22,10 @@ function replacePaths(project: ReleasedProject): void {
 }
 
 /** Starts the stack, and expects its detector to use the stored model. */
-async function upWithStoredModel(project: ReleasedProject): Promise<void> {
+async function upWithStoredModel(project: ReleasedProject, ...flags: string[]): Promise<void> {
   const file = project.path('.windlass/data/detector-0/models/model-000001.forest')
   const stored = readFileSync(file)
-  await project.done(...up)
+  await project.done(...up, ...flags)
   const { models } = await project.json<{ models: unknown[] }>('models', 'list')
   expect(models).toContainEqual(expect.objectContaining({ id: 'model-000001', active: true }))
   expect(readFileSync(file).equals(stored)).toBe(true)
@@ -223,7 +223,8 @@ test('bf53fb6e: stops, open checks, an incident and builds outside the home surv
   expect(JSON.stringify(await project.expectHistory({ releases: 3, actions: 9 }))).toContain('no such page')
   expect(await outputOf('health')).toContain('store has the schema of release 1')
 
-  await upWithStoredModel(project)
+  // The stored restore has taken back migrations, which this start repeats.
+  await upWithStoredModel(project, '--yes')
   for (const stoppedPort of [8092, 26_657]) await expect(ask(stoppedPort)).rejects.toThrow('fetch failed')
   expect(await askIngress()).toMatch(/^hello 2, build \d+, contract 0xc0dedea4, shell-word/)
   const health = await outputOf('health')
