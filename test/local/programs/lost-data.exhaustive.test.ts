@@ -39,7 +39,7 @@ test('a deploy repeats a job once all replicas have lost their data, unless the 
   await lose('api-0', 'api-1')
   expect(runs()).toEqual([1, 1])
 
-  expect(await windlass('deploy')).toMatch(/^0 .*seed runs again.*not verified.*restart contracts/s)
+  expect(await windlass('deploy --accept-new-data')).toMatch(/^0 .*seed runs again.*not verified.*restart contracts/s)
   expect(await windlass('deploy')).toMatch(/nothing to do.*restart contracts/s)
   expect(runs()).toEqual([2, 1])
   await windlass('restart contracts')
@@ -59,7 +59,7 @@ test('a rollback to outputs from before a loss is not verified, and one to later
   await windlass('stop api')
   rmSync(join(place.home, 'data', 'api-0'), { recursive: true })
   await windlass('start api')
-  await windlass('deploy')
+  await windlass('deploy --accept-new-data')
   await windlass('restart contracts')
   expect(await windlass('deploy --yes')).toMatch(/^0 .*address: 2.*is verified/s)
 

@@ -11,7 +11,7 @@ import { z } from 'zod'
 import { latestRelease, readHistory } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
 import { migratingJobs, runsRevision, undoneJobs } from '../../records/restored-jobs.ts'
-import { hasData } from '../../safety/read-situation.ts'
+import { hasData, isWithoutData } from '../../safety/read-situation.ts'
 import type { TargetAccess } from '../../store/target-context.ts'
 
 /* A job runs once for each version that the user deploys. This file finds the versions that have run, although a target would run them. */
@@ -108,7 +108,8 @@ async function hasDataOfLastRun(
   const stores = new Set([...needed].map(({ component }) => component))
   for (const name of stores) {
     const { kind, form } = storedStack(description).components[name] ?? {}
-    if (storingKinds.includes(kind) && form !== 'external' && !(await hasData(context, latest, name))) return false
+    if (!storingKinds.includes(kind) || form === 'external') continue
+    if (!(await hasData(context, latest, name)) || (await isWithoutData(context, latest, name))) return false
   }
   return true
 }
