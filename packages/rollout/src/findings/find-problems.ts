@@ -5,7 +5,6 @@ import { sharedKeyFindings, stoppedKeyFindings } from '@windlass/facts/shared-ke
 import { firstLine } from '@windlass/interfaces/log-text'
 import { stoppedNames } from '../gates/reported-keys.ts'
 import { serves, stoppedNeed, stoppedNotes } from '../plan/replica-state.ts'
-import { outsideStops } from '../plan/resource/outside-stops.ts'
 import { workloadsOf } from '../plan/workloads.ts'
 import { brokenOffRelease, expectedRelease } from '../records/history.ts'
 import { statusInWords } from '../records/release.ts'
@@ -14,10 +13,10 @@ import { continuation } from '../store/open-change.ts'
 import { type Cause, hasTrait } from './causes.ts'
 import { type Finding, findingFor, withSeverity, withWorkload } from './finding.ts'
 import { followerFindings } from './followers.ts'
-import { replacementText } from './second-instances.ts'
 import type { ReleaseSnapshot } from './snapshot.ts'
 import { crashFindings } from './subjects/crash-findings.ts'
 import { endpointFindings } from './subjects/network-findings.ts'
+import { outsideStopFindings } from './subjects/outside-stop-findings.ts'
 import { resourceFindings, strandedFindings } from './subjects/resource-findings.ts'
 import { routeFindings } from './subjects/route-findings.ts'
 import { unseenVoteFindings, withSignerFindings } from './subjects/signer-findings.ts'
@@ -80,7 +79,7 @@ function findingsIn(snapshot: ReleaseSnapshot): readonly Finding[] {
     ...followerFindings(snapshot.followers ?? []),
     ...routeFindings(snapshot),
     ...clientFindings(snapshot),
-    ...stopFindings(snapshot),
+    ...outsideStopFindings(snapshot),
     ...detectors,
     ...(snapshot.receivers ?? []),
     ...(snapshot.secondInstances ?? []),
@@ -94,20 +93,6 @@ function clientFindings({ unverified = [] }: ReleaseSnapshot): readonly Finding[
   return unverified
     .filter(({ failure }) => failure !== undefined)
     .map(({ subject: component, what: facts }) => findingFor('client-errors', { component, facts, suspects: [] }))
-}
-
-/** Reports replicas stopped through Docker or replaced by compose. A rollback would not help, so there are no suspects. */
-function stopFindings({ observation, replacedByCompose: replaced = [] }: ReleaseSnapshot): readonly Finding[] {
-  if (replaced.length > 0)
-    return [findingFor('replaced-by-compose', { facts: replacementText(replaced), suspects: [] })]
-  return outsideStops(observation?.resources ?? []).map(({ component, name }) =>
-    findingFor('stopped-outside', {
-      component,
-      replica: name,
-      facts: `${name} was stopped through Docker; \`windlass start ${name}\` starts it, and \`windlass stop ${name}\` confirms the stop`,
-      suspects: [],
-    }),
-  )
 }
 
 function chainFindings(chain: ObservedChain): readonly Finding[] {

@@ -36,6 +36,7 @@ import { askDetectors, type SeenMonitor } from './subjects/detector-findings.ts'
 import { askForeignVoteFindings } from './subjects/foreign-vote-findings.ts'
 import { type AskedRelease, askEndpoints, type EndpointsSeen } from './subjects/network-findings.ts'
 import { askWatcher } from './subjects/receiver-findings.ts'
+import { askClosedPorts, type ClosedPort, withReplacedServing } from './subjects/replaced-containers.ts'
 import { askServices } from './subjects/service-findings.ts'
 import { askUpgrades, type UpgradesSeen } from './subjects/upgrade-findings.ts'
 
@@ -66,6 +67,7 @@ export interface ReleaseSnapshot {
   readonly topics?: readonly string[] | undefined
   readonly secondInstances?: readonly Finding[] | undefined
   readonly replacedByCompose?: ReturnType<typeof replacedByCompose> | undefined
+  readonly closedPorts?: readonly ClosedPort[] | undefined
   /** Nodes that are not stopped, although something else votes with their key. */
   readonly foreignVotes?: readonly Finding[] | undefined
   readonly versions?: readonly NodeVersions[] | undefined
@@ -180,9 +182,16 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
   const running = ask('the chain', (asked) =>
     observeRunningChains({ ...asked, chains: chainsOf(asked), syncMs: syncMs() }),
   )
+  const replaced = Promise.all([history, observed]).then(([releases, observation]) =>
+    replacedByCompose(target, releases && expectedRelease(releases), observation),
+  )
+  const closedPorts = replaced.then((replicas) =>
+    replicas.length > 0 ? ask('the ports', (asked) => askClosedPorts(asked, replicas)) : undefined,
+  )
   const askIngress = async (asked: Required<AskedRelease>) => {
     const releases = (await history) ?? []
-    return askRoutes(asked, asked.observation, expectedRelease(releases), runningCanaries(releases, asked.observation))
+    const observation = withReplacedServing(asked.observation, await replaced)
+    return askRoutes(asked, observation, expectedRelease(releases), runningCanaries(releases, asked.observation))
   }
   const routes = options.sparesRoutes ? undefined : ask('the ingress', askIngress)
   const named = isWhole || options.asksDetectors ? ask('versions', askVersions) : undefined
@@ -203,7 +212,7 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
       : undefined
   })
   // An abort rejects all parts, and only the first of them is awaited then.
-  for (const part of [routes, named, followers, foreignVotes, unseenVotes]) part?.catch(mayFail())
+  for (const part of [routes, closedPorts, named, followers, foreignVotes, unseenVotes]) part?.catch(mayFail())
   const askKeys = async () => {
     const [found = [], baseline] = await Promise.all([running, recorded])
     const chains = found.map((chain) => ({ before: baseline?.nodes, ...chain }))
@@ -256,7 +265,8 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
   const isTooDifficult = chains?.some(({ facts }) => whyTooDifficult(facts))
   const snapshot: ReleaseSnapshot = {
     atMs: clock.nowMs(),
-    replacedByCompose: replacedByCompose(target, expected, observation),
+    replacedByCompose: await replaced,
+    closedPorts: await closedPorts,
     secondInstances:
       expected?.status === 'running' ? undefined : expected && secondInstanceFindings(target, expected, observation),
     upgrades,

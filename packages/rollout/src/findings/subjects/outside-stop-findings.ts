@@ -1,0 +1,44 @@
+import { serves } from '../../plan/replica-state.ts'
+import { outsideStops } from '../../plan/resource/outside-stops.ts'
+import { commandOf } from '../../store/command.ts'
+import { type Finding, findingFor } from '../finding.ts'
+import { replacementText } from '../second-instances.ts'
+import type { ReleaseSnapshot } from '../snapshot.ts'
+import { withReplacedServing } from './replaced-containers.ts'
+
+/**
+ * Reports replicas stopped through Docker or replaced by compose. No user has confirmed that, so a component whose ports or requests
+ * fail is down. A rollback would not help, so there are no suspects.
+ */
+export function outsideStopFindings(snapshot: ReleaseSnapshot): readonly Finding[] {
+  const { observation, replacedByCompose: replaced = [], closedPorts = [], routes = [] } = snapshot
+  const resources = observation ? withReplacedServing(observation, replaced).resources : []
+  const ofStops = outsideStops(resources).map(({ resource, component, name, addresses }) => {
+    const hasOtherReplica = resources.find(({ id }) => id === resource)?.replicas.some(serves)
+    const isUsed = Object.keys(addresses).length > 0 || routes.some(({ deadService }) => deadService === component)
+    const isDown = isUsed && !hasOtherReplica
+    const remedy =
+      replaced.length > 0
+        ? ''
+        : `; \`windlass start ${name}\` starts it, and \`windlass stop ${name}\` confirms the stop`
+    return findingFor('stopped-outside', {
+      state: isDown ? 'unhealthy' : undefined,
+      component,
+      replica: name,
+      facts: `${name} was stopped through Docker${remedy}`,
+      suspects: [],
+    })
+  })
+  if (replaced.length === 0) return ofStops
+
+  const outages = closedPorts.map(({ replica, address }) => `nothing listens on ${address} of ${replica}`)
+  const replacement = findingFor('replaced-by-compose', {
+    state: outages.length > 0 ? 'unhealthy' : undefined,
+    facts: [replacementText(replaced), ...outages].join('; '),
+    likely: outages.length > 0 ? 'Someone ran `docker compose up`, and not all of its containers serve.' : undefined,
+    suspects: [],
+  })
+  // `up` also starts what compose has only stopped.
+  const remedy = [{ what: 'Take all containers over again.', command: commandOf('up') }]
+  return [...ofStops.map((finding) => ({ ...finding, remedy })), replacement]
+}
