@@ -247,11 +247,11 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'second-signer',
-    minutes: 14,
+    minutes: 22,
     waits: true,
     sources: ['packages/facts/src/keys', 'packages/rollout/src/safety', 'packages/local/src/supervisor'],
     project: 'chains',
-    tests: ['test/chains/second-signer'],
+    tests: ['test/chains/{power-cut,second-signer}'],
     needs: ['minid'],
   },
   {

@@ -86,14 +86,14 @@ test('a late witness stops a started node, and stop works for a hold and after d
   await place.done(['up', '--detach'])
   const home = homeAt(place.home)
   const replica = () => readSetStatus(home, 'processes/validator')?.replicas[0]
-  await place.cutPower()
   {
-    await using _ = await network.startSpare()
-    place.write('home/data/validator-0/loading', '')
     const witness = Promise.withResolvers<void>()
     reachable = witness.promise
-    startSupervisor(home, { PATH: process.env['PATH'] ?? '' })
+    place.write('home/data/validator-0/loading', '')
+    const running = replica()?.process
+    if (running) killGroup(running)
     await expect.poll(replica).toMatchObject({ run: 2 })
+    await using _ = await network.startSpare()
     witness.resolve()
     await expect.poll(replica).toMatchObject({ run: 2, process: null })
     expect(await outcomeOf(place, ['health'])).toEqual([2, expect.stringContaining('its key has voted elsewhere')])

@@ -33,6 +33,13 @@ export const requestsWithValidators = {
 /** The ways in which a reference can fail. */
 export const witnessFaults = ['refuses', 'hangs', 'is empty', 'lacks commits', 'is of another chain', 'syncs'] as const
 
+/** What a sentry says about itself. */
+export interface SentryView {
+  readonly height: number
+  readonly isSyncing: boolean
+  readonly hasOutsidePeer: boolean
+}
+
 /** One validator of a CometBFT network that others carry, with two references and a spare machine that has its key. */
 export class SimulatedCosmos {
   readonly simulation = simulate()
@@ -44,6 +51,10 @@ export class SimulatedCosmos {
   references: string[] | undefined = ['first', 'second']
   /** If set, the stack has a sentry, which syncs for this long after each start. */
   sentrySyncMs: number | undefined
+  /** If set, it decides what the sentry answers, which is nothing while it returns undefined. */
+  viewOfSentry: (() => SentryView | undefined) | undefined
+  /** The node follows the chain, and votes, this far below its head. */
+  lagBlocks = 0
   /** The voting power of the other validators. The key has 10. */
   othersPower = 90
   /** Whether the vote file can be read, as on one machine. */
@@ -79,6 +90,11 @@ export class SimulatedCosmos {
         return this.#respondAs(name, path)
       },
     })
+  }
+
+  get height(): number {
+    this.#makeBlocks()
+    return this.#blocks.length
   }
 
   setSpare(isRunning: boolean): void {
@@ -154,7 +170,7 @@ export class SimulatedCosmos {
     const signers = ['OTHERS', this.#ownKey ?? '', this.#hasSpare ? 'KEY' : '']
     for (; this.#nextBlockMs <= this.simulation.clock.nowMs(); this.#nextBlockMs += blockMs)
       if (!this.#isHalted) this.#blocks.push({ atMs: this.#nextBlockMs, signers })
-    if (this.#ownKey) this.#lastVoteHeight = this.#blocks.length
+    if (this.#ownKey) this.#lastVoteHeight = this.#blocks.length - this.lagBlocks
   }
 
   #readFiles(): readonly VoterFile[] {
@@ -164,7 +180,7 @@ export class SimulatedCosmos {
 
   #respondAsNode(path: string): CallReply {
     if (this.#ownKey === undefined) throw new Error('connection refused')
-    return this.#respond(path)
+    return this.#respond(path === '/status' ? `/status?height=${this.height - this.lagBlocks}` : path)
   }
 
   #respondAs(reference: string, path: string): CallReply | Promise<never> {
@@ -182,6 +198,7 @@ export class SimulatedCosmos {
 
   /** A syncing sentry advances through old blocks, or stands at the last one if the chain has halted. */
   #respondAsSentry(path: string): CallReply {
+    if (this.viewOfSentry) return this.#respondWith(this.viewOfSentry(), path)
     const { world, clock } = this.simulation
     const startedAtMs = world.processes().find(({ name }) => name === 'sentry-0')?.startedAtMs ?? 0
     const progress = (clock.nowMs() - startedAtMs) / (this.sentrySyncMs ?? 1)
@@ -192,6 +209,18 @@ export class SimulatedCosmos {
     const height = this.#isHalted ? this.#blocks.length : 1 + Math.floor(progress * 100)
     const status = { ...identity, sync_info: { latest_block_height: height, catching_up: true } }
     return this.#respond(path === '/status' ? `/status?height=${height}` : path, status)
+  }
+
+  #respondWith(view: SentryView | undefined, path: string): CallReply {
+    if (view === undefined) throw new Error('connection refused')
+    const { height, isSyncing, hasOutsidePeer } = view
+    return this.#respond(path === '/status' ? `/status?height=${height}` : path, {
+      id: 'SENTRY',
+      power: 0,
+      node_info: { id: 'sentry' },
+      sync_info: { latest_block_height: height, catching_up: isSyncing },
+      peers: hasOutsidePeer ? [{ node_info: { id: 'outsider' } }] : [],
+    })
   }
 
   #respond(path: string, overrides: object = {}): CallReply {

@@ -60,12 +60,14 @@ export type Blocker =
   | 'image-name'
   | 'image-not-found'
   | 'image-pull'
+  | 'key-check'
   | 'limit-range'
   | 'mount-missing'
   | 'mounting'
   | 'no-room'
   | 'no-route'
   | 'no-volume'
+  | 'no-witness'
   | 'pause'
   | 'port-taken'
   | 'program-missing'
@@ -119,10 +121,12 @@ const conditionsByReason: Readonly<Record<string, Condition>> = {
   ImageMissing: blocked('program-missing'),
   ImageNotFound: blocked('image-not-found'),
   InvalidImageName: blocked('image-name'),
+  KeyCheck: blocked('key-check'),
   Mounting: blocked('mounting'),
   NoAddress: blocked('no-route'),
   NoEndpoints: blocked('no-route'),
   NoVolume: blocked('no-volume'),
+  NoWitness: blocked('no-witness'),
   PortTaken: blocked('port-taken'),
   ProgramMissing: blocked('program-missing'),
   Provisioning: blocked('provisioning'),
@@ -165,6 +169,11 @@ export function hasDoppelganger({ readiness: { condition } }: Observed): boolean
 /** Whether the guard of its start holds a validator, and no `stop` has confirmed that yet. */
 export function isHeldForVotes({ readiness: { condition } }: Observed): boolean {
   return condition.kind === 'stopped' && condition.by === 'vote-guard'
+}
+
+/** Whether a validator waits for the check of its key after a power cut, which then starts it. */
+export function awaitsKeyCheck(observed: Observed): boolean {
+  return isBlockedBy(observed, 'key-check', 'no-witness')
 }
 
 /** Whether the machine of a replica does not answer, so that the replica may have ended or may still run. */

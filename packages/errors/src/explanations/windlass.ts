@@ -104,8 +104,8 @@ export const windlassErrors = {
     '[what happens to a change](reference/keys.md#what-happens-to-a-change).',
   ],
   WINDLASS_KEY_UNCHECKED: [
-    'A new or stopped key was not started, because no witness could say whether it signs elsewhere. The message gives',
-    'the reason for each. A witness that adds no block cannot say that. See',
+    'A key was not started, because no witness could say whether it signs elsewhere. The message gives the reason for',
+    'each. A witness that adds no block cannot say that. After a power cut, the key starts by itself once one can. See',
     '[Before a key starts](reference/keys.md#before-a-key-starts).',
   ],
   WINDLASS_KINDS_MISSING: [

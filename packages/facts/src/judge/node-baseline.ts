@@ -8,6 +8,8 @@ export const nodeBaselineSchema = z.object({
   id: z.string().optional(),
   network: z.string().optional(),
   power: z.number().optional(),
+  /** The voting power of all validators of its chain. */
+  totalPower: z.number().optional(),
   /** Only the single node of a chain has this. Several nodes are each other's peers, and `minPeers` applies to them. */
   peers: z.number().optional(),
 })

@@ -67,20 +67,63 @@ export async function askForeignVotes(witnesses: readonly Witness[], query: Vote
   const isProven = hearing.provenHeight > 0 && hearing.provenHeight + recentBlocks >= bestHeight
   if (stackKeys === undefined || isSettled || isProven) return answer
 
-  const standing = testimonies.flatMap((one, index) =>
-    'height' in one ? `${witnesses[index]?.name}: it adds no block after height ${one.height}` : [],
-  )
-  const reason = [...reasonsOf(witnesses, testimonies), ...standing].join('; ')
-  const isNewChain = standing.length > 0 && bestHeight === 0 && !query.lastVoteHeight
+  const reason = whyUnproven(witnesses, testimonies)
+  const isNewChain = heightsOf(testimonies).length > 0 && bestHeight === 0 && !query.lastVoteHeight
   if (reason === '' || isNewChain) return answer
   const excused: SignsElsewhere = needsBlock ? { state: 'unknown', reason, isPartial: true } : answer
   if (isHaltConfirmed(witnesses, testimonies)) return excused
 
   // If the chain runs without this stack, nodes that lag or stand still have missed the blocks that matter.
-  const nodes = witnesses
+  const mayRunAlone = await isDispensable(withBlocks(witnesses, testimonies), stackKeys)
+  return mayRunAlone ? { state: 'unknown', reason, isPartial: false } : excused
+}
+
+/** What witnesses show that have stopped adding blocks. */
+export interface Standstill {
+  /** The keys that something else has voted with in their last commits. */
+  readonly foreignKeys: readonly string[]
+  /** Why they cannot prove that the keys are idle. */
+  readonly reason: string
+  /** Whether one has added a block after all. */
+  readonly hasEnded: boolean
+  readonly isHaltConfirmed: boolean
+  /** Whether the stack has a third of the voting power; undefined if no witness names the validators. */
+  readonly isStackNeeded: boolean | undefined
+  /** The names of the witnesses that are in sync, and have the newest block that any of them knows. */
+  readonly synced: readonly string[]
+}
+
+/** Asks witnesses that stand still whether their chain has halted, or whether they are cut off from it. */
+export async function askStandstill(witnesses: readonly Witness[], query: VoteQuery): Promise<Standstill> {
+  const hearing = { ...query, provenHeight: 0 }
+  const testimonies = await Promise.all(witnesses.map((witness) => askWitness(witness, hearing)))
+  const answer = answerOf(witnesses, testimonies)
+  const bestHeight = Math.max(0, ...heightsOf(testimonies))
+  const knowsLastVote = bestHeight + watchedBlocks > (query.lastVoteHeight ?? 0)
+  const isSynced = (one: Testimony | undefined) => one !== undefined && 'height' in one && one.height >= bestHeight - 1
+  const mayRunAlone = await isDispensable(withBlocks(witnesses, testimonies), query.stackKeys ?? query.keys)
+  return {
+    foreignKeys: answer.state === 'yes' ? answer.keys : [],
+    reason: whyUnproven(witnesses, testimonies),
+    hasEnded: hearing.provenHeight > 0,
+    isHaltConfirmed: knowsLastVote && isHaltConfirmed(witnesses, testimonies),
+    isStackNeeded: mayRunAlone === undefined ? undefined : !mayRunAlone,
+    synced: witnesses.filter((_, index) => knowsLastVote && isSynced(testimonies[index])).map(({ name }) => name),
+  }
+}
+
+function whyUnproven(witnesses: readonly Witness[], testimonies: readonly Testimony[]): string {
+  const standing = testimonies.flatMap((one, index) =>
+    'height' in one ? `${witnesses[index]?.name}: it adds no block after height ${one.height}` : [],
+  )
+  return [...reasonsOf(witnesses, testimonies), ...standing].join('; ')
+}
+
+/** Selects the witnesses that have blocks of the chain, and so know its validators. */
+function withBlocks(witnesses: readonly Witness[], testimonies: readonly Testimony[]): readonly Witness[] {
+  return witnesses
     .filter((_, index) => ['current', 'halted', 'behind', 'joining'].includes(testimonies[index]?.state ?? ''))
     .map((node) => ({ ...node, callMs: callLimitsMs.least }))
-  return (await isDispensable(nodes, stackKeys)) ? { state: 'unknown', reason, isPartial: false } : excused
 }
 
 /** A query while its witnesses are being asked. */
@@ -270,12 +313,13 @@ const validatorSchema = z.object({ address: z.string(), voting_power: z.coerce.n
 
 /**
  * Whether a node confirms that other validators have over two thirds of the voting power, so that they make blocks without the
- * stack. The keys of its own nodes count as the stack's, besides `stackKeys`.
+ * stack. The keys of its own nodes count as the stack's, besides `stackKeys`. Returns undefined if no node names the validators.
  */
-async function isDispensable(nodes: readonly AskedNode[], stackKeys: readonly string[]): Promise<boolean> {
+async function isDispensable(nodes: readonly AskedNode[], stackKeys: readonly string[]): Promise<boolean | undefined> {
   const views = await Promise.all(nodes.map(askView))
   const keys = [...stackKeys, ...views.flatMap(({ key }) => key ?? [])]
-  const validators = views.find((view) => view.validators.length > 0)?.validators ?? []
+  const validators = views.find((view) => view.validators.length > 0)?.validators
+  if (validators === undefined) return undefined
   const powerOf = (some: typeof validators) => some.reduce((sum, { voting_power }) => sum + voting_power, 0)
   return 3 * powerOf(validators.filter(({ address }) => keys.includes(address))) < powerOf(validators)
 }

@@ -196,7 +196,8 @@ export class ReplicaRunner {
       const obstacle =
         (await findHold(home, wanted, { ignoresStop: this.#job.isManual })) ??
         (await endPredecessors(home, this.#set.id, wanted)) ??
-        (await findStartObstacle(home, wanted, this.#context.running))
+        (await findStartObstacle(home, wanted, this.#context.running)) ??
+        this.#context.powerCut.findObstacle({ set: this.#set, wanted, status: this.#status })
       if (this.#wanted !== wanted) return
       if (obstacle !== undefined) return this.#holdBack(obstacle)
       const launch = withSecretVariables(home, wanted.launch)
@@ -216,8 +217,7 @@ export class ReplicaRunner {
       forgetFinished(home, name)
       closeGate(home, launch)
       const run = beginRun(home, name, this.#status.run)
-      const onStarted = (handle: ProcessHandle, launchedAtMs: number) =>
-        this.#started(wanted, handle, run, launchedAtMs)
+      const onStarted = (handle: ProcessHandle, atMs: number) => this.#started(wanted, handle, run, atMs)
       const inherited = inheritedByVersion(home, this.#set, launch.content)
       await startProcess({ launch, program, inherited, logPath: logPathOf(home, name), onStarted })
     } catch (error) {
@@ -252,6 +252,7 @@ export class ReplicaRunner {
     const started = { process: handle.identity, run, startedAtMs: Date.now(), digest, revision }
     // Record the process before anything else: an unrecorded process could not be stopped.
     this.#find(starting, { ...started, stopGraceMs, stopSignal })
+    this.#context.powerCut.forget(wanted.name)
     this.#context.log('started', { replica: wanted.name, pid: handle.identity.pid, revision })
     if (isOwnProgram(launch))
       this.#context.writes.follow(wanted.name, { pid: handle.identity.pid, launch, launchedAtMs })

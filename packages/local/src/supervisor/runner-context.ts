@@ -1,6 +1,7 @@
 import type { Home } from '../files/home.ts'
 import type { AddressKeeper } from './address-keeper.ts'
 import type { FileCarrier } from './file-carrier.ts'
+import type { PowerCutGuard } from './guards/power-cut-guard.ts'
 import type { PlannedStops } from './planned-stops.ts'
 import type { HealthFinding } from './watch-health.ts'
 import type { WriteWatch } from './write-watch.ts'
@@ -17,8 +18,7 @@ export interface RunnerContext {
   readonly plannedStops: PlannedStops
   readonly writes: WriteWatch
   readonly files: FileCarrier
-  /** The replicas whose next start no command has checked, as after a boot. */
-  readonly unattended: Set<string>
+  readonly powerCut: PowerCutGuard
 }
 
 /** All replicas of a set share these facts. */

@@ -7,6 +7,7 @@ import { ensureHome, homeAt } from '../files/home.ts'
 import type { Care } from '../state/desired-set.ts'
 import { AddressKeeper } from './address-keeper.ts'
 import { FileCarrier } from './file-carrier.ts'
+import { PowerCutGuard } from './guards/power-cut-guard.ts'
 import { PlannedStops } from './planned-stops.ts'
 import { ReplicaRunner } from './replica-runner.ts'
 import { WriteWatch } from './write-watch.ts'
@@ -48,7 +49,7 @@ test.each([
       home,
       log: () => undefined,
       running: () => new Map(),
-      unattended: new Set(),
+      powerCut: new PowerCutGuard(home, () => undefined),
       writes,
       files: new FileCarrier(home, { running: () => [], onError: () => undefined }),
       addresses: new AddressKeeper(home),

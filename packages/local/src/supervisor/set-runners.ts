@@ -4,7 +4,7 @@ import { phases } from '@windlass/target/resource'
 import type { DesiredSet } from '../state/desired-set.ts'
 import { type SetStatus, statusPath } from '../state/set-status.ts'
 import { readStartRules, type StartRules } from '../state/start-rules.ts'
-import { unattendedStarts } from './guards/vote-guard.ts'
+import { idleReplicas, isJustWritten } from './idle-replicas.ts'
 import { interrupted } from './judge-end.ts'
 import type { RunnerContext, RunningReplicas } from './runner-context.ts'
 import { createSetRunner, type SetRunner } from './set-runner.ts'
@@ -56,6 +56,7 @@ export class SetRunners {
   apply(desiredSets: readonly DesiredSet[]): void {
     const { supervisor, halt } = this.#options
     if (!this.#hasQueuedStarts) this.#queueStarts(desiredSets)
+    this.#context.powerCut.follow(desiredSets)
     for (const { id, component } of desiredSets) {
       if (!this.#runners.has(id)) this.#addRunner({ id, component, supervisor, generation: 0, replicas: [] })
     }
@@ -67,7 +68,7 @@ export class SetRunners {
   }
 
   #queueStarts(desiredSets: readonly DesiredSet[]): void {
-    for (const set of desiredSets) noteUnattended(this.#context, set, this.#adoptedStatuses.get(set.id))
+    for (const set of desiredSets) noteIdle(this.#context, set, this.#adoptedStatuses.get(set.id))
     for (const { id, generation } of desiredSets) this.#startQueue.set(id, generation)
     this.#hasQueuedStarts = true
   }
@@ -114,12 +115,14 @@ export class SetRunners {
   }
 }
 
-/** Notes the replicas of a set that start without a command, as after a boot. */
-function noteUnattended(context: RunnerContext, set: DesiredSet, status: SetStatus | undefined): void {
-  const names = unattendedStarts(context.home, set, status)
-  for (const { name, revision } of set.replicas.filter((one) => names.includes(one.name))) {
-    context.unattended.add(name)
-    context.plannedStops.noteBoot(set.id, name, revision)
+/** Notes the replicas of a set that a new supervisor finds without a process, as after a boot. */
+function noteIdle(context: RunnerContext, set: DesiredSet, status: SetStatus | undefined): void {
+  const isCommanded = isJustWritten(context.home, set, status)
+  // A command checks the keys of a set that it creates, as after `down`.
+  if (isCommanded && set.generation === 1) return
+  for (const { name, revision } of idleReplicas(context.home, set, status)) {
+    context.powerCut.noteIdle(set, name)
+    if (!isCommanded) context.plannedStops.noteBoot(set.id, name, revision)
   }
 }
 

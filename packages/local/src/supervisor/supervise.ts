@@ -11,6 +11,7 @@ import { readSetStatus } from '../state/set-status.ts'
 import { checkSignal } from '../state/supervisor-claim.ts'
 import { AddressKeeper } from './address-keeper.ts'
 import { FileCarrier } from './file-carrier.ts'
+import { PowerCutGuard } from './guards/power-cut-guard.ts'
 import { PlannedStops } from './planned-stops.ts'
 import type { SupervisorLog } from './runner-context.ts'
 import { SetRunners } from './set-runners.ts'
@@ -39,12 +40,15 @@ export async function supervise(options: {
     running: () => runners.runningReplicas().values(),
     onError: (set, error) => log('cannot carry written files', { set, error: describeError(error) }),
   })
+  using powerCut = new PowerCutGuard(home, (replica, answer) =>
+    log('checked the key after a power cut', { replica, ...answer }),
+  )
   const context = {
     home,
     log,
     writes,
     files,
-    unattended: new Set<string>(),
+    powerCut,
     addresses: new AddressKeeper(home),
     plannedStops: new PlannedStops(home),
   }

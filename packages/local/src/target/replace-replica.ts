@@ -1,11 +1,12 @@
 import { existsSync } from 'node:fs'
 import { CodedError } from '@windlass/errors/coded-error'
 import { buildIdVariable } from '@windlass/interfaces/process-environment'
+import { awaitsKeyCheck } from '@windlass/target/condition'
 import type { Home } from '../files/home.ts'
 import { type DesiredReplica, type Launch, readDesiredSet } from '../state/desired-set.ts'
 import { lostData } from '../state/missing-data.ts'
 import { appOf, releasePath, runsFromRelease } from '../state/release-directories.ts'
-import type { ReplicaStatus, SetStatus } from '../state/set-status.ts'
+import { decodeReadiness, type ReplicaStatus, type SetStatus } from '../state/set-status.ts'
 import { swapOrdinal } from '../state/side-by-side.ts'
 import { isHeldByVoteGuard } from '../state/stops.ts'
 import { wantPredecessorEnded, wantReplaced } from '../state/want.ts'
@@ -34,6 +35,8 @@ export async function replaceReplica(
     const seen = status.replicas.find((one) => one.ordinal === ordinal)
     if (status.generation < generation || seen?.revision !== replica.revision) return false
     if (isHeldByVoteGuard(home, seen.name)) throw votesElsewhere(seen)
+    // The check may take as long as a sentry needs to catch up, so the gates wait for it.
+    if (awaitsKeyCheck({ readiness: decodeReadiness(seen) })) return true
     if (seen.readiness.state === 'failed' && seen.startedAtMs === null) throw notStarted(seen)
     return seen.startedAtMs !== null
   }

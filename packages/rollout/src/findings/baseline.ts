@@ -38,7 +38,8 @@ export function nodeBaselines(
       const isRetired = occasion === 'release' && custom?.signs === false
       const { id, power } = before.power && !now.power && !isRetired ? before : now
       const network = id && node.status.network
-      return [node.name, { id, network, power, peers: now.peers === 0 ? before.peers : now.peers }]
+      const totalPower = power ? facts.voters?.reduce((sum, voter) => sum + voter.power, 0) : undefined
+      return [node.name, { id, network, power, totalPower, peers: now.peers === 0 ? before.peers : now.peers }]
     }),
   )
   const stoppedKeys = Object.entries(known)

@@ -128,6 +128,12 @@ export const chainCauses = {
     run('End the other signer for good, or deploy without those keys. Only then start it.', 'start', component),
     run('A client of Ethereum logs the keys that it has found.', 'logs', replica),
   ),
+  'key-unchecked': row(
+    { severity: 'unhealthy', notify: 'at-once', runbook: null },
+    'A spare may have taken over while the machine was down. The node starts by itself once a witness clears its key.',
+    task('Give the sentries their peers back, or deploy a `reference` that answers.'),
+    run('Only if the key certainly runs nowhere else, start it now.', 'restart', replica, '--accept-double-signing'),
+  ),
   'key-idle': row(
     { severity: 'healthy', notify: 'if-lasting', runbook: null, whileHealthy: 'note' },
     'The chain gives the key no duties yet, or it is leaving.',

@@ -28,11 +28,23 @@ export async function settleVotes(context: TargetContext, replicas: readonly str
   await settledRecord.write({ records: context.target.records, signal: context.signal }, { version: 1, untilMs })
 }
 
+/** How long a consent waits for the start that it was given for. */
+export const consentMs = 60_000
+
+/** Whether a running command has the user's consent to start a replica. It has then settled the votes ahead of time. */
+export async function isStartAccepted(context: TargetContext, replica: string): Promise<boolean> {
+  const aheadMs = ((await readSettled(context))[replica] ?? 0) - context.clock.nowMs()
+  // A clock that is wrong after a boot must not turn an old check into a consent.
+  return aheadMs > 0 && aheadMs <= consentMs
+}
+
 export interface VoteSearch extends WitnessSearch {
   /** When the last process of the replica ended, if the caller knows that none runs. */
   readonly endedAtMs?: number | undefined
   /** Whether a process has started since the observation. */
   readonly hasStarted?: boolean | undefined
+  /** When the guard has proven that the key was idle. Earlier votes have ceased. */
+  readonly idleAtMs?: number | undefined
   readonly limitMs?: number | undefined
 }
 
@@ -49,13 +61,14 @@ export async function findForeignVote(context: TargetContext, search: VoteSearch
   const { keys, networks } = voteQueryOf(configured, nodes[replica])
   if (keys.length === 0) return undefined
 
+  const settledMs = Math.max(settled[replica] ?? 0, search.idleAtMs ?? 0)
   const readOwnVotes = async (): Promise<OwnVotes> => {
     const { lastVoteHeight } = voteQueryOf(
       readFiles().filter(({ id, isConfigured }) => isConfigured && keys.includes(id)),
     )
-    if (lastVoteHeight) return { height: lastVoteHeight, untilMs: settled[replica] }
+    if (lastVoteHeight) return { height: lastVoteHeight, untilMs: settledMs || undefined }
     const { height, untilMs } = await estimateOwnVotes(context, search)
-    return untilMs === undefined ? {} : { height, untilMs: Math.max(untilMs, settled[replica] ?? 0) }
+    return untilMs === undefined ? {} : { height, untilMs: Math.max(untilMs, settledMs) }
   }
   // After a new genesis, the chain that the node last reported may still run.
   const ofGenesis = configured.flatMap(({ network }) => network ?? [])

@@ -2,7 +2,7 @@ import { mayFail } from '@windlass/errors/may-fail'
 import { listed } from '@windlass/facts/node-finding'
 import { whyNeeded } from '@windlass/facts/quorum'
 import { blocksInWords, contradictedBlocksIn, copyNames } from '@windlass/interfaces/block-removal'
-import { crashOf } from '@windlass/target/condition'
+import { awaitsKeyCheck, crashOf, isHeldForVotes } from '@windlass/target/condition'
 import type { Rendered } from '@windlass/target/resource'
 import type { ChangeContext } from '../change/change-context.ts'
 import { correction, repetition } from '../change/checked-advice.ts'
@@ -101,10 +101,26 @@ async function repairsOf(
   const mayAwaitMembers = state === 'rolled-back' || (options.resumes && state === 'stopped')
   return [
     ...refusedStartAdvice(evidence, intent.command),
+    ...idleKeyAdvice(evidence, intent.command),
     ...(options.resumes ? await startsByName(context, intent) : []),
     ...(mayAwaitMembers ? awaitedMembers(evidence, wanted, intent) : []),
     ...(task ? [{ kind: 'person', task, afterwards: commandOf('rollback', before?.number) } as const] : []),
     ...(state === 'rollback-failed' ? await resyncAdvice(context, wanted.rendered) : []),
+  ]
+}
+
+/** Says how a key starts that the guard keeps idle. No rollback changes that. */
+function idleKeyAdvice({ failure, observation }: Evidence, afterwards: Command | undefined): readonly ProposedStep[] {
+  const resources = observation?.resources ?? []
+  const held = resources.flatMap(({ stopped = [] }) => stopped).find(isHeldForVotes)
+  if (held && failure.code === 'WINDLASS_KEY_SIGNS') {
+    const task = `if the key is to run here, stop the other signer for good and run \`windlass start ${held.name}\``
+    return [{ kind: 'person', task, afterwards }]
+  }
+  if (failure.code !== 'WINDLASS_KEY_UNCHECKED' || !resources.some(({ replicas }) => replicas.some(awaitsKeyCheck)))
+    return []
+  return [
+    { kind: 'person', task: 'give the sentries their peers back, or name a `reference` that answers', afterwards },
   ]
 }
 

@@ -1,15 +1,17 @@
 import { utimesSync, writeFileSync } from 'node:fs'
 import { uptime } from 'node:os'
 import { join } from 'node:path'
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { desiredReplica, temporaryHome, writeSet } from '../../../testing/stored-home.ts'
 import { fileOfName } from '../../files/home.ts'
 import { identifyProcess } from '../../processes/process-identity.ts'
 import { bootCheckFile } from '../../state/boot-check-record.ts'
 import type { ReplicaStatus, SetStatus } from '../../state/set-status.ts'
 import { isStopped, recordStop } from '../../state/stops.ts'
+import { idleReplicas, isJustWritten } from '../idle-replicas.ts'
 import type { RunnerContext, SetFacts } from '../runner-context.ts'
-import { guardVotes, unattendedStarts } from './vote-guard.ts'
+import { PowerCutGuard } from './power-cut-guard.ts'
+import { guardVotes } from './vote-guard.ts'
 
 const says = (state: string) => `console.log('{"state":"${state}"}');`
 
@@ -26,11 +28,15 @@ function signer(script: string, sets = ['processes/node']) {
   )
   const answers: Record<string, unknown>[] = []
   const log: RunnerContext['log'] = (_, fields) => void answers.push({ ...fields })
-  const context = { home, log, unattended: new Set<string>() } as RunnerContext
+  const powerCut = new PowerCutGuard(home, (_, answer) => log('', { ...answer }))
+  onTestFinished(() => powerCut[Symbol.dispose]())
+  const context = { home, log, powerCut } as RunnerContext
   const onHold = vi.fn()
   const start = (status: object = { run: 0, exits: [] }) =>
     guardVotes(context, { set: { id: set.id } as SetFacts, wanted, status: status as ReplicaStatus, onHold })
-  return { home, set, context, answers, onHold, start }
+  const obstacle = (status: object = { run: 0, exits: [] }) =>
+    powerCut.findObstacle({ set, wanted, status: status as ReplicaStatus })?.finding
+  return { home, set, powerCut, answers, onHold, start, obstacle }
 }
 
 function freezeTime(): number {
@@ -74,38 +80,91 @@ test.each([false, true])('a late witness stops the signer unless it was replaced
   expect(isStopped(home, 'node-0')).toBe(!isReplaced)
 })
 
-test('the check is told by when the last process had certainly ended', async () => {
-  const { context, start, answers } = signer(`const [, , , name, ms, when] = process.argv
-    console.log(JSON.stringify({ name, endedAtMs: Number(ms), when, url: process.env.URL }))`)
+const echo = `const [, , , name, ms, when, idleAtMs] = process.argv
+  console.log(JSON.stringify({ state: 'no', name, endedAtMs: Number(ms), when, idleAtMs: Number(idleAtMs), url: process.env.URL }))`
+
+test('the check learns by when the last process had certainly ended', async () => {
+  const { set, powerCut, start, obstacle, answers } = signer(echo)
   const nowMs = freezeTime()
-  const toldAt = async (when: string, run: number, ...endsMs: number[]) => {
-    if (when === 'boot') context.unattended.add('node-0')
-    await start({ run, exits: endsMs.map((endedAtMs, index) => ({ run: index + 1, endedAtMs })) })
+  const endAt = async (when: string, run: number, ...endsMs: number[]) => {
+    const status = { run, exits: endsMs.map((endedAtMs, index) => ({ run: index + 1, endedAtMs })) }
+    if (when === 'start') await start(status)
+    else {
+      powerCut.noteIdle(set, 'node-0')
+      await expect.poll(() => obstacle(status)).toBeUndefined()
+    }
     expect(answers.at(-1)).toMatchObject({ name: 'node-0', when, url: 'witness' })
     return answers.at(-1)?.['endedAtMs']
   }
-  expect(await toldAt('boot', 0)).toBe(nowMs)
-  expect(await toldAt('boot', 2, nowMs - 1)).toBe(nowMs - 1)
-  const latestBootMs = nowMs - uptime() * 1_000
-  const bootMs = await toldAt('boot', 1)
+  expect(await endAt('start', 3, 10, 20, 30)).toBe(30)
+  expect(await endAt('start', 2, 10)).toBe(nowMs)
+  expect(await endAt('power-cut', 0)).toBe(nowMs)
+  expect(await endAt('power-cut', 2, nowMs - 1)).toBe(nowMs - 1)
+  const latestBootMs = Date.now() - uptime() * 1_000
+  const bootMs = await endAt('power-cut', 1)
   expect(bootMs).toBeLessThanOrEqual(latestBootMs)
   expect(bootMs).toBeGreaterThanOrEqual(nowMs - uptime() * 1_000)
-  expect(await toldAt('start', 3, 10, 20, 30)).toBe(30)
-  expect(await toldAt('start', 2, 10)).toBe(nowMs)
 })
 
-test('a start is unattended unless a command has just asked for it, or the replica runs or is stopped', () => {
+test('a new supervisor finds the replicas that neither run nor are stopped, and whether a command has just asked for them', () => {
   const { home, set } = signer('')
   const nowMs = freezeTime()
   const writtenBefore = (ms: number) => utimesSync(join(home.desired, fileOfName(set.id)), 0, new Date(nowMs - ms))
   const statusWith = (process: unknown) => ({ generation: 1, replicas: [{ name: 'node-0', process }] }) as SetStatus
+  const idle = (status?: SetStatus) => idleReplicas(home, set, status).map(({ name }) => name)
   writtenBefore(5_000)
-  expect(unattendedStarts(home, set, undefined)).toEqual([])
-  expect(unattendedStarts(home, set, statusWith(null))).toEqual(['node-0', 'node-1'])
-  expect(unattendedStarts(home, set, statusWith(identifyProcess(process.pid)))).toEqual(['node-1'])
+  expect([isJustWritten(home, set, undefined), isJustWritten(home, set, statusWith(null))]).toEqual([true, false])
+  expect(idle(statusWith(null))).toEqual(['node-0', 'node-1'])
+  expect(idle(statusWith(identifyProcess(process.pid)))).toEqual(['node-1'])
   writtenBefore(31_000)
   recordStop(home, 'node-1')
-  expect(unattendedStarts(home, set, undefined)).toEqual(['node-0'])
+  expect([isJustWritten(home, set, undefined), idle()]).toEqual([false, ['node-0']])
+})
+
+describe('after a power cut', () => {
+  const staysAlive = 'process.stdin.resume()'
+
+  function idleSigner(script: string) {
+    const found = signer(script)
+    found.powerCut.noteIdle(found.set, 'node-0')
+    return found
+  }
+
+  test.each([
+    [says('waiting') + staysAlive, { state: 'progressing', reason: 'KeyCheck', detail: '' }],
+    [says('unwitnessed') + staysAlive, { state: 'failed', reason: 'NoWitness' }],
+    [says('waiting'), { state: 'failed', detail: expect.stringContaining('without an answer') }],
+    ['process.exit(3)', { state: 'failed', detail: expect.stringContaining('`windlass stop node-0`') }],
+  ])('the signer stays idle after the check `%s`', async (script, finding) => {
+    const { home, obstacle } = idleSigner(script)
+    expect(obstacle()).toMatchObject({ reason: 'KeyCheck' })
+    await expect.poll(obstacle).toMatchObject(finding)
+    expect(isStopped(home, 'node-0')).toBe(false)
+  })
+
+  test.each(['no', 'excused'])('the answer %s lets it start for a minute', async (state) => {
+    const { powerCut, obstacle } = idleSigner(says('unwitnessed') + says(state))
+    await expect.poll(obstacle).toBeUndefined()
+    expect(powerCut.idleAtMs('node-0') !== undefined).toBe(state === 'no')
+    vi.setSystemTime(freezeTime() + 61_000)
+    expect(obstacle()).toMatchObject({ reason: 'KeyCheck' })
+  })
+
+  test('a foreign vote stops it, and `start` is not checked twice', async () => {
+    const { home, set, powerCut, obstacle } = idleSigner(says('yes'))
+    await expect.poll(() => obstacle() && isStopped(home, 'node-0')).toBe(true)
+    powerCut.follow([set])
+    expect(obstacle()).toBeUndefined()
+  })
+
+  test('a change of its set begins a new check', async () => {
+    const { set, powerCut, obstacle } = idleSigner(says('unwitnessed') + staysAlive)
+    await expect.poll(obstacle).toMatchObject({ reason: 'NoWitness' })
+    powerCut.follow([set])
+    expect(obstacle()).toMatchObject({ reason: 'NoWitness' })
+    powerCut.follow([{ ...set, generation: set.generation + 1 }])
+    expect(obstacle()).toMatchObject({ reason: 'KeyCheck' })
+  })
 })
 
 test('a failure to hold the signer after a late answer is logged', async () => {

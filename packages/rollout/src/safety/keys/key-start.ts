@@ -1,6 +1,6 @@
 import type { SignsElsewhere } from '@windlass/interfaces/safety-answer'
 import type { Holder } from '@windlass/target/claim'
-import { hasCondition } from '@windlass/target/condition'
+import { awaitsKeyCheck, hasCondition } from '@windlass/target/condition'
 import type { ObservedReplica } from '@windlass/target/observation'
 import type { AnyOperation } from '../../plan/action-operation.ts'
 import type { ChangeFacts } from '../apply-rules.ts'
@@ -26,6 +26,7 @@ export interface StartingReplica {
   /** Whether it is meant to run, but has crashed or cannot start. */
   readonly isDown: boolean
   readonly stopped: ObservedReplica | undefined
+  readonly hasLostPower: boolean
 }
 
 /** Lists the replicas of a holder that a plan starts or restarts. Pure. */
@@ -50,8 +51,20 @@ export function startingReplicas({ plan, situation }: ChangeFacts, holder: Holde
     }
     if (!operations.some(starts)) return []
     const isRunning = replica !== undefined && !isStopped && !situation.observation.isAllStopped
-    return { name, isRunning, isDown: isRunning && isDown(replica), stopped: isStopped ? replica : undefined }
+    return {
+      name,
+      isRunning,
+      isDown: isRunning && isDown(replica),
+      stopped: isStopped ? replica : undefined,
+      hasLostPower: replica !== undefined && hasLostPower(replica),
+    }
   })
+}
+
+/** Whether a replica has not run since its supervisor has ended. */
+export function hasLostPower(replica: ObservedReplica): boolean {
+  const { condition } = replica.readiness
+  return awaitsKeyCheck(replica) || (condition.kind === 'down' && condition.hasNoSupervisor === true)
 }
 
 /** Whether a replica has crashed or cannot start. One in a crash loop looks like a starting one during each attempt. */

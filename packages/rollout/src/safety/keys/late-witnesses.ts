@@ -1,14 +1,16 @@
 import { mayFail } from '@windlass/errors/may-fail'
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { Holder } from '@windlass/target/claim'
-import { settleVotes } from '../../gates/own-votes.ts'
+import { consentMs, settleVotes } from '../../gates/own-votes.ts'
 import { holdsVotingKeys } from '../../gates/voter-witnesses.ts'
 import type { AnyOperation } from '../../plan/action-operation.ts'
 import { chainGateOf } from '../../plan/chain-gate.ts'
+import type { TargetContext } from '../../store/target-context.ts'
 import type { ChangeFacts, RuleReport } from '../apply-rules.ts'
 import { startsReplicas } from '../plan-effects.ts'
 import { mayHaveVoted, replicasOf } from '../situation.ts'
 import { isDown, startingReplicas } from './key-start.ts'
+import { awaitPowerCutChecks } from './power-cut-wait.ts'
 import { refusalOfStarts, reportOfStarts } from './signs-elsewhere.ts'
 import { awaitCatchUp, awaitedSentries } from './starting-sentries.ts'
 import { recordKeyChecks } from './unchecked-keys.ts'
@@ -48,6 +50,7 @@ export class LateWitnesses {
   async check(operation: AnyOperation, report: Report, signal: AbortSignal): Promise<void> {
     // A chain may need the waiting signer, so its gate must not count that time as a stall.
     if (operation.kind === 'gate' && operation.gate.kind === 'chain') await Promise.allSettled(this.#checks.values())
+    await this.#awaitGuard(operation, report, signal)
     if (!startsReplicas[operation.kind]) return
     for (const holder of this.#facts.situation.wanted.filter(({ resource }) => resource === operation.resource)) {
       if (!this.#checks.has(holder)) this.#checks.set(holder, this.#checkHolder(holder, report, signal))
@@ -92,9 +95,27 @@ export class LateWitnesses {
     const { changeContext, plan } = facts
     if (!holdsVotingKeys(chainGateOf(plan.rendered.workloads.find(({ resource }) => resource === holder.resource))))
       return
-    const names = startingReplicas(facts, holder).map(({ name }) => name)
-    this.#accepted.push(...names)
-    await this.#record(() => settleVotes(changeContext, names, changeContext.clock.nowMs() + freshMs))
+    await this.#passConsent(
+      changeContext,
+      startingReplicas(facts, holder).map(({ name }) => name),
+    )
+  }
+
+  #passConsent(context: TargetContext, replicas: readonly string[]): Promise<void> {
+    this.#accepted.push(...replicas)
+    return this.#record(() => settleVotes(context, replicas, context.clock.nowMs() + consentMs))
+  }
+
+  /** After a power cut, the guard of the target checks the keys, and the gates wait for its result. */
+  #awaitGuard(operation: AnyOperation, report: Report, signal: AbortSignal): Promise<void> {
+    const changeContext = { ...this.#facts.changeContext, signal }
+    const { atMs, isAccepted } = this.#planned
+    return awaitPowerCutChecks({ ...this.#facts, changeContext }, operation, {
+      sinceMs: atMs,
+      untilMs: atMs + this.#mostWaitMs,
+      report,
+      accept: isAccepted ? (replicas) => this.#passConsent(changeContext, replicas) : undefined,
+    })
   }
 
   /** Runs the writes of several holders one after the other. */

@@ -23,7 +23,7 @@ describe.each([true, false])('after a crash, with a readable vote file: %s', (ha
   async function crashed({ hasSpare }: { readonly hasSpare: boolean }) {
     const chain = await running({ hasVoteFile })
     chain.crash()
-    const start = { replica: 'a-0', endedAtMs: chain.simulation.clock.nowMs(), isAtBoot: false }
+    const start = { replica: 'a-0', endedAtMs: chain.simulation.clock.nowMs() }
     chain.setSpare(hasSpare)
     await passBlocks(chain, 5)
     return { chain, start, guard: async () => (await checkStart(chain.changeContext, start).next()).value?.state }
@@ -78,7 +78,7 @@ test.each([
 ])('a slow witness reports a spare after the start, while the other %s', async (other, firstState) => {
   const chain = await running({ hasVoteFile: true })
   chain.crash()
-  const start = { replica: 'a-0', endedAtMs: chain.simulation.clock.nowMs(), isAtBoot: false }
+  const start = { replica: 'a-0', endedAtMs: chain.simulation.clock.nowMs() }
   if (other === 'hangs') chain.faults['second'] = 'hangs'
   else chain.freeze('second')
   chain.delaysMs['first'] = 4_000
@@ -95,7 +95,7 @@ test.each<[string, (chain: SimulatedCosmos) => unknown, string[]]>([
 ])('the guard keeps asking after a clear answer, and then %s', async (_, happen, states) => {
   const chain = await running({ hasVoteFile: true })
   chain.crash()
-  const start = { replica: 'a-0', endedAtMs: chain.simulation.clock.nowMs(), isAtBoot: false }
+  const start = { replica: 'a-0', endedAtMs: chain.simulation.clock.nowMs() }
   const answers = Array.fromAsync(checkStart(chain.changeContext, start))
   await passBlocks(chain, 3)
   await happen(chain)
@@ -194,32 +194,43 @@ test.each([
   ['a-0', true, ['yes']],
   ['sentry-0', true, []],
   ['unknown-0', true, []],
-])('at boot, %s (spare: %s) gets the answers %j', async (replica, hasSpare, states) => {
+])('at its start, %s (spare: %s) gets the answers %j', async (replica, hasSpare, states) => {
   const chain = await running({ sentrySyncMs: 1, hasVoteFile: true })
   chain.crash()
-  const start = { replica, endedAtMs: chain.simulation.clock.nowMs(), isAtBoot: true }
+  const start = { replica, endedAtMs: chain.simulation.clock.nowMs() }
   chain.setSpare(hasSpare)
   await passBlocks(chain, 5)
   const answers = await Array.fromAsync(checkStart(chain.changeContext, start))
   expect(answers.map(({ state }) => state)).toEqual(states)
 })
 
-test.each([
-  [1_000, ['yes']],
-  [20_000, ['unknown', 'yes']],
-  [40_000, ['unknown', 'unknown']],
-])('a network that comes up %i ms after the boot gives the answers %j', async (ms, states) => {
+test('the guard keeps asking while the node votes at old heights', async () => {
   const chain = await running({ hasVoteFile: true })
-  const { clock, signal } = chain.changeContext
   chain.crash()
-  const start = { replica: 'a-0', endedAtMs: clock.nowMs(), isAtBoot: true }
+  const start = { replica: 'a-0', endedAtMs: chain.simulation.clock.nowMs() }
   chain.setSpare(true)
-  await passBlocks(chain, 5)
+  await passBlocks(chain, 60)
   Object.assign(chain.faults, { first: 'refuses', second: 'refuses' })
   const answers = Array.fromAsync(checkStart(chain.changeContext, start))
-  await clock.sleep({ ms, signal })
+  chain.lagBlocks = 50
+  await passBlocks(chain, 1)
+  chain.simulation.world.replace('sim/a', 0)
+  await passBlocks(chain, 20)
   delete chain.faults['first']
-  expect((await answers).map(({ state }) => state)).toEqual(states)
+  expect((await answers).map(({ state }) => state)).toEqual(['unknown', 'unknown', 'yes'])
+})
+
+test('votes that had ceased when the key was proven idle do not hold it', async () => {
+  const chain = await running({ hasVoteFile: true })
+  chain.crash()
+  const start = { replica: 'a-0', endedAtMs: chain.simulation.clock.nowMs() }
+  chain.setSpare(true)
+  await passBlocks(chain, 5)
+  chain.setSpare(false)
+  await passBlocks(chain, 4)
+  const guard = async (idleAtMs?: number) =>
+    (await checkStart(chain.changeContext, { ...start, idleAtMs }).next()).value?.state
+  expect([await guard(), await guard(chain.simulation.clock.nowMs())]).toEqual(['yes', 'no'])
 })
 
 test.each([
@@ -233,7 +244,7 @@ test.each([
   const release = { ...first, number: 2, status, rendered: { resources, workloads: [] } }
   await writeRelease({ records: target.records, signal, release })
   chain.crash()
-  const start = { replica: 'a-0', endedAtMs: clock.nowMs(), isAtBoot: false }
+  const start = { replica: 'a-0', endedAtMs: clock.nowMs() }
   chain.setSpare(true)
   await passBlocks(chain, 5)
   expect(await Array.fromAsync(checkStart(chain.changeContext, start))).toMatchObject([{ state: 'yes' }])

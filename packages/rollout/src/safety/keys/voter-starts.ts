@@ -16,6 +16,7 @@ import { lastDeployed } from '../../records/history.ts'
 import type { ChangeFacts } from '../apply-rules.ts'
 import { removedStops } from '../kept-stops.ts'
 import { replicasOf } from '../situation.ts'
+import { hasVoted } from './guarded-signer.ts'
 import { type KeyStart, latestEndMs, runningKeys, type StartingReplica, startingReplicas } from './key-start.ts'
 import { awaitedSentries, startingSentries } from './starting-sentries.ts'
 
@@ -121,6 +122,8 @@ async function askStart(facts: VoterFacts, replica: StartingReplica): Promise<Ke
   if (query.keys.length === 0) return undefined
 
   const start = { replica, isRevived, query, key: keyKindOf(facts, query, isRevived ? name : undefined) }
+  const isLeftToGuard = replica.hasLostPower && start.key !== 'new' && hasVoted(query, facts.recorded[name])
+  if (isLeftToGuard && changeContext.target.keys?.guardsStarts) return undefined
   return witnesses.length === 0 ? withoutWitnesses(facts, start) : askWitnesses(facts, start, witnesses)
 }
 
