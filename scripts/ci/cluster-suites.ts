@@ -7,7 +7,7 @@ export const clusterSuites: readonly Suite[] = [
     minutes: 8,
     sources: ['packages/cluster/src/change', 'packages/rollout/src/{change,intent/release,verdict,plan,run}'],
     project: 'cluster',
-    tests: ['test/cluster/{autoscaling,deploy-chain,deploy-output,migration,no-harm,restart,stop}'],
+    tests: ['test/cluster/{autoscaling,deploy-chain,deploy-output,migration,no-harm,restart,single-components,stop}'],
     needs: ['cluster', 'addons'],
     place: 'cluster',
   },

@@ -112,17 +112,19 @@ describe('changing a running release', () => {
     expect(place.read(stack)).toBe(text)
   })
 
-  test('set replicas changes their number, and rollback restores it', async () => {
+  test('set replicas changes their number, and rollback keeps it', async () => {
     const number = (await lastRelease(place, 'deployed'))?.number
     await place.done(['set', 'replicas', 'traffic', '2'])
     expect(Object.keys(replicaProcesses(place.home)).toSorted()).toEqual([...nodes, 'traffic-0', 'traffic-1'])
 
     const before = replicaProcesses(place.home)
-    const { stdout } = await place.done(['rollback'])
-    expect(stdout).toContain(`windlass rollback to release ${number} → local`)
+    const { stdout } = await place.done(['rollback', String(number)])
+    expect(stdout).toContain('traffic stays at 2 replicas. `windlass scale traffic 1` returns')
+    expect(replicaProcesses(place.home)).toEqual(before)
+
+    await place.done(['scale', 'traffic', '1'])
     const { 'traffic-1': _, ...rest } = before
     expect(replicaProcesses(place.home)).toEqual(rest)
-    expect((await lastRelease(place))?.what).toBe(`rollback to ${number}`)
   })
 
   test('a rule that all nodes share is refused, because it must be scheduled', async () => {

@@ -11,7 +11,7 @@ const web = {
   resources: { requests: { cpu: '300m', memory: '256Mi' }, limits: { cpu: '300m', memory: '256Mi' } },
 }
 
-test('scale, deploy and rollback take effect after an autoscaler and kubectl have set the replicas', async () => {
+test('scale and deploy take effect after an autoscaler and kubectl have set the replicas', async () => {
   await using place = await CommandPlace.make({ stack: { components: { web } }, images: await standInImages() })
   const scaleByHand = (count: number) =>
     kubectl(place.namespace, 'scale', 'deployment/tested-web', `--replicas=${count}`)
@@ -27,7 +27,7 @@ test('scale, deploy and rollback take effect after an autoscaler and kubectl hav
   expect((await place.ends(0, 'deploy')).stderr).toContain('web keeps 3 replicas for now')
   expect(await replicas()).toBe(3)
   await place.ends(0, 'rollback', '2')
-  expect(await replicas()).toBe(4)
+  expect(await replicas()).toBe(3)
 
   await scaleByHand(0)
   await place.ends(0, 'deploy')

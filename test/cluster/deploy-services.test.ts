@@ -61,17 +61,18 @@ describe('services on a cluster', () => {
     expect((await place.ends(0, 'health')).stdout).toContain('healthy: release 1 (test) is deployed')
   })
 
-  test('can be scaled and rolled back by number, each as a separate release', async () => {
+  test('keep their replicas in a rollback, and each scaling is a separate release', async () => {
     await place.ends(0, 'scale', 'page', '2')
-    expect((await place.rows()).filter(({ component }) => component === 'page')).toHaveLength(2)
     await place.ends(0, 'rollback', '1')
+    expect((await place.rows()).filter(({ component }) => component === 'page')).toHaveLength(2)
+    await place.ends(0, 'scale', 'page', '1')
     expect((await place.rows()).filter(({ component }) => component === 'page')).toHaveLength(1)
     const { releases } = await place.json<{ releases: readonly { what: string; status: string }[] }>('history')
     expect(releases.map(({ what, status }) => `${status}: ${what}`)).toEqual([
       'superseded: deploy',
       expect.stringMatching(/^rolled-back: set image of api to /),
       'superseded: set replicas of page to 2',
-      'deployed: rollback to 1',
+      'deployed: set replicas of page to 1',
     ])
   })
 

@@ -45,7 +45,7 @@ test('a rollback says that it skips a job with `before`, and runs it once the fi
   await deploy('three')
   write('three', { build: { migrates: false } })
   const output = await windlass('rollback', '1')
-  expect.soft(output).toMatch(/^0 .*the same as release 1/s)
+  expect.soft(output).toMatch(/^0 .*a rollback to release 1,/s)
   expect.soft(output).not.toMatch(/skip|any changes|not verified/)
   expect(await page()).toBe('one')
 
@@ -73,7 +73,7 @@ test('a rollback runs the skipped job if the old version does not start without 
   expect(await page()).toBe('one')
 
   await deploy('strict two')
-  expect(await windlass('rollback')).toMatch(/^0 .*does not start without build.*the same as release 1/s)
+  expect(await windlass('rollback')).toMatch(/^0 .*does not start without build.*a rollback to release 1,/s)
   expect(await page()).toBe('one')
 })
 

@@ -82,6 +82,8 @@ interface ClusterTargetOptions extends NamespaceScope {
 export interface ClusterTarget extends Target, Disposable {
   readonly existing: ExistingObjects
   readonly storedValues: Pick<StoredValues, 'nameOf' | 'filled'>
+  /** Gives a resource of an earlier release the secret values that it has in a later one. */
+  withSecretsOf(later: Resource, earlier: Resource, signal: AbortSignal): Promise<Resource>
   /**
    * Resolves the values of a release's secrets, keeps them until they are applied, and names its Secrets after them.
    * Plan the result. With `missing: 'keep'`, a Secret whose values are not found here remains the one in use. Throws
@@ -265,6 +267,7 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
     forward: (request) => forwardPort(scope, request),
     leaveForeignBounds: (rendered, readRunning, signal) => leaveForeignBounds({ scope, signal }, rendered, readRunning),
     foreignBounds: (resources, signal) => foreignBounds({ scope, signal }, resources),
+    withSecretsOf: (later, earlier, signal) => keeper.withValuesOf(later, earlier, signal),
     prepare: (rendered, request) => keeper.prepare(rendered, request),
     async forget({ signal }) {
       for (const name of await records.list({ prefix: '', signal })) await records.remove({ name, signal })

@@ -45,7 +45,14 @@ describe('one kubeconfig with two contexts', () => {
 
   test('every command uses the context of the environment, whatever the current one is', async () => {
     const where = new RegExp(`→ kubernetes \\((?!elsewhere).+, namespace ${here.namespace}\\)`)
-    for (const words of [['deploy'], ['status'], ['scale', 'api', '2'], ['health'], ['rollback'], ['down', '--yes']])
+    for (const words of [
+      ['deploy'],
+      ['status'],
+      ['scale', 'api', '2'],
+      ['health'],
+      ['rollback', '1'],
+      ['down', '--yes'],
+    ])
       expect((await here.ends(0, ...words)).stdout).toMatch(where)
   })
 

@@ -26,7 +26,7 @@ test('secrets come from the shell, else from --env-file, else from a .env that r
   place.write('.env', 'FIRST=a2\nSECOND=b4\n')
   await windlass('deploy')
   expect(await get()).toBe('a2,b4,')
-  await windlass('rollback')
+  await windlass('rollback --keep-secrets=false')
   expect(await get()).toBe('a2,b2,')
 
   await windlass('deploy', { SECOND: 'shell' })
@@ -37,7 +37,7 @@ test('secrets come from the shell, else from --env-file, else from a .env that r
   expect(await get()).toBe('a5$x,shell,')
 })
 
-test.for([{ prepare: [] }, {}])('--keep-secrets runs the old code with the new password, with %j', async (settings) => {
+test.for([{ prepare: [] }, {}])('a rollback runs the old code with the new password, with %j', async (settings) => {
   await using place = await Place.make()
   const { describe, windlass, get } = programProject(place)
   describe({ ...settings, secrets: { a: { from: 'env', variable: 'PASSWORD' } }, secretEnv: { A: 'a' } })
@@ -46,7 +46,7 @@ test.for([{ prepare: [] }, {}])('--keep-secrets runs the old code with the new p
     await windlass('deploy', { PASSWORD: `${version} password` })
   }
   expect(await windlass('rollback --dry-run')).toContain('--keep-secrets')
-  expect(await windlass('rollback --keep-secrets')).toMatch(/^0 /)
+  expect(await windlass('rollback')).toMatch(/^0 /)
   expect(await get()).toBe('old code,new password')
 })
 
@@ -97,5 +97,7 @@ test('production refuses a new placeholder, and only warns of one that it has', 
 
   expect(await windlass('deploy', 'a real value')).toMatch(/^0 /)
   expect(await windlass('deploy')).toMatch(/^1 .*would get a placeholder under jwt/s)
-  expect(await windlass('rollback', 'a real value')).toMatch(/^0 .*warning: auth would get a placeholder under jwt/s)
+  expect(await windlass('rollback --keep-secrets=false', 'a real value')).toMatch(
+    /^0 .*warning: auth would get a placeholder under jwt/s,
+  )
 })

@@ -81,7 +81,11 @@ async function* faultsOf(edit: Edit, project: Project, client: Client): AsyncIte
   project.write(edited)
   if (edit.byOthers) await project.others?.kubectl(edit.byOthers.before)
   if (edit.killedAfter) await project.others?.killDeployAfter(edit.killedAfter)
-  if (yield* faultsOfCommand('deploy', edited)) yield* faultsOfCommand('rollback', system)
+  if ((yield* faultsOfCommand('deploy', edited)) && edit.scales !== 'only') yield* faultsOfCommand('rollback', system)
+  if (edit.scales) {
+    project.write(system)
+    yield* faultsOfCommand('deploy', system)
+  }
   for (const command of edit.byOthers?.undo ?? []) await project.others?.kubectl(command)
   if (edit.crashing === undefined) return
   project.write(merge(edited, { [edit.crashing]: { env: { CRASHES: 'yes' } } }))

@@ -12,6 +12,8 @@ export interface Edit {
   readonly crashing?: string
   /** Others run this kubectl command before the edit, and `undo` after its rollback. The deploy must print `notice`. */
   readonly byOthers?: { readonly before: string; readonly undo?: readonly string[]; readonly notice: string }
+  /** Whether it changes the number of replicas, which a deploy takes back instead of a rollback. */
+  readonly scales?: 'only' | 'too'
   /** A first deploy of the edit is killed when it has applied this Deployment. */
   readonly killedAfter?: string
 }
@@ -92,13 +94,19 @@ function settingEdits(site: Site): readonly Edit[] {
       },
       targets: cluster,
     },
-    { name: 'scale up', change: { api: { replicas: 3 }, prices: { replicas: 2 } }, targets: components },
-    { name: 'scale down', change: { api: { replicas: 1 } }, targets: components },
+    {
+      name: 'scale up',
+      change: { api: { replicas: 3 }, prices: { replicas: 2 } },
+      targets: components,
+      scales: 'only',
+    },
+    { name: 'scale down', change: { api: { replicas: 1 } }, targets: components, scales: 'only' },
     {
       name: 'scale down with a new version',
       change: { web: { replicas: 1, env: { VERSION: 'web2' } } },
       targets: programs,
       outages: programs,
+      scales: 'too',
     },
     { name: 'add an autoscaler', change: { web: { autoscaling: { maxReplicas: 2 } } }, targets: cluster },
     {

@@ -60,7 +60,7 @@ export const rolloutErrors = {
     'Another command is changing this release; the message says who runs it, where and since when. Nothing was done',
     '(exit code 4). Wait for it to finish. If that command has died, its lock is taken over automatically. If the',
     'watcher holds the lock for a backup or a repair, the command has [waited](concepts/changes.md) until its time',
-    'limit.',
+    'limit. `deploy --component` waits for every holder, and ends with this error if one has changed its component.',
   ],
   ROLLOUT_MIGRATING: [
     'An unfinished release has left a replica running that may be [migrating its data](concepts/migrations.md), and',
@@ -101,6 +101,10 @@ export const rolloutErrors = {
   ROLLOUT_OBJECT_INVALID: [
     'In a dry run, the API server has rejected an object from your manifests or your chart; the message has its',
     'reason. Nothing was changed. Correct the object in its file.',
+  ],
+  ROLLOUT_OPEN_CANARY: [
+    'A command that changes single components has found the canary of another one, which an unfinished release has left.',
+    'Nothing was done. Roll that component back with `rollback --component`, or deploy it again.',
   ],
   ROLLOUT_ORDER: [
     'Components depend on each other in a cycle, or one depends on a component of a later phase. Nothing was done.',

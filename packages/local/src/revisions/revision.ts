@@ -214,15 +214,19 @@ export function hasSecretValue(
   return isDeclared && (parts[partOf(secret)]?.startsWith(revisions.fingerprint(value)) ?? false)
 }
 
-/** Returns an earlier revision of a resource with the values of secrets that it runs with now. */
-export function withRunningValues(resource: Resource, { home, revisions }: RevisionContext): Resource {
+/** Returns an earlier revision of a resource with the values of secrets that a later one has. */
+export function withValuesOf(later: Resource, resource: Resource, context: RevisionContext): Resource {
+  const { revisions } = context
   const set = resource.body as ProcessSet
-  const running = readDesiredSet(home, resource.id)
   if (hasOutputs(set)) return resource
+  const values = valuesOfRevision(later, context)
+  const laterParts = { ...revisions.baselineOf(later.id).parts, ...partsIn(processSetOf(later).environment) }
   const parts = { ...partsIn(set.environment) }
   for (const secret of set.secrets.filter(({ source }) => source.from !== 'literal')) {
-    const value = runningSecret(running, secret.name)
-    if (value !== undefined) parts[partOf(secret)] = revisions.fingerprint(value)
+    const value = values.get(secret.name)
+    const isFromSameSource = processSetOf(later).secrets.some((one) => partOf(one) === partOf(secret))
+    const fingerprint = isFromSameSource ? laterParts[partOf(secret)] : value && revisions.fingerprint(value)
+    if (fingerprint) parts[partOf(secret)] = fingerprint
   }
   const kept = beyondBaseline(resource.id, parts, revisions)
   if (digestOf(kept) === digestOf(beyondBaseline(resource.id, partsIn(set.environment), revisions))) return resource
@@ -304,7 +308,7 @@ export function returningValueWarnings(resource: Resource, context: RevisionCont
     .filter((secret) => wanted[partOf(secret)] !== present[partOf(secret)])
     .map(({ name }) =>
       stored.has(name)
-        ? `${resource.component} gets the earlier value of ${name} again. If that was revoked since, it does not work. \`rollback --keep-secrets\` keeps the present one.`
+        ? `${resource.component} gets the earlier value of ${name} again, so the new one is not in effect.`
         : `${resource.component} does not get the earlier value of ${name} back, but the one that its source has now.`,
     )
     .concat(clients)

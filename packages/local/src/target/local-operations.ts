@@ -1,4 +1,4 @@
-import type { Rendered } from '@windlass/target/resource'
+import type { Rendered, Resource } from '@windlass/target/resource'
 import type { remainsOfProjects } from '../compose/leave-project.ts'
 import type { EditNotes } from '../in-place/code-advice.ts'
 import type { CodeOptions } from '../in-place/prepare-code.ts'
@@ -23,8 +23,8 @@ export interface LocalOperations {
    * has no value, unless a missing one may keep the value that runs.
    */
   prepare(rendered: Rendered, options: PrepareOptions): Promise<Rendered>
-  /** Gives an earlier release the values of secrets that its programs run with now. */
-  withRunningSecrets(rendered: Rendered): Rendered
+  /** Gives a resource of an earlier release the secret values that it has in a later one. */
+  withSecretsOf(later: Resource, earlier: Resource): Promise<Resource>
   /** Returns a placeholder for `value` in a release. The value is stored separately with the first change. */
   hide(value: string): string
   /** Describes what the last prepared release takes over from compose, for the user to confirm. It is empty if nothing runs there. */

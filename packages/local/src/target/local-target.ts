@@ -32,7 +32,7 @@ import {
   storeRelease,
 } from '../revisions/prepared-release.ts'
 import { findRerunCauses, isCompletedVersion } from '../revisions/rerun-causes.ts'
-import { differOnlyInPrograms, withRunningValues } from '../revisions/revision.ts'
+import { differOnlyInPrograms, withValuesOf } from '../revisions/revision.ts'
 import {
   findSecretVariable,
   recordAppliedSecrets,
@@ -281,10 +281,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
 
     secretVariable: (variable, released) => findSecretVariable(revisionContext, released?.resources ?? [], variable),
 
-    withRunningSecrets: (rendered) => ({
-      ...rendered,
-      resources: rendered.resources.map((one) => withRunningValues(one, revisionContext)),
-    }),
+    withSecretsOf: async (later, earlier) => withValuesOf(later, earlier, revisionContext),
 
     hide: (value) => values.hide(value),
 

@@ -20,6 +20,8 @@ export interface ChangeHeading {
   readonly isIndivisible?: boolean | undefined
   /** Whether this change replaces the record of an unfinished indivisible change. By default, that record is kept. */
   readonly supersedes?: boolean | undefined
+  /** Whether to wait for the lock of another command. */
+  readonly queues?: boolean | undefined
 }
 
 /**
@@ -35,7 +37,8 @@ export function holdLocks<Result>(
     const changeContext = changeContexts[held.length]
     if (changeContext === undefined)
       return whileRecorded({ changeContexts, heading, lost: AbortSignal.any([...held]) }, task)
-    return withLock({ ...changeContext, lock: heading.lock, task: (lost) => lockNext([...held, lost]) })
+    const { lock, queues } = heading
+    return withLock({ ...changeContext, lock, queues, task: (lost) => lockNext([...held, lost]) })
   }
   return changeContexts[0]?.hold ? task(changeContexts[0].hold) : lockNext([])
 }

@@ -75,7 +75,7 @@ interface PlanPolicy {
    */
   readonly gates?: 'changed' | 'all' | 'none'
   readonly consents?: Consents
-  /** Besides these components, only those whose resources differ from the previous release are changed or repaired. */
+  /** Besides the resources of these components, only those that differ from the previous release are changed or repaired. */
   readonly only?: readonly string[] | undefined
   /** Remove every workload before it is applied, without waiting for replicas that cannot terminate. */
   readonly recreate?: boolean
@@ -104,7 +104,8 @@ export interface PlanContext
   readonly subjects: ReadonlyMap<string, string>
 }
 
-export function planContext({ earlier = {}, policy, intent, ...options }: PlanReleaseOptions): PlanContext {
+export function planContext({ earlier: left = {}, policy, intent, ...options }: PlanReleaseOptions): PlanContext {
+  const earlier = policy?.only ? leftIn(policy.only, left, options.rendered) : left
   return {
     leftovers: [],
     adopted: new Set(),
@@ -135,6 +136,18 @@ export function planContext({ earlier = {}, policy, intent, ...options }: PlanRe
     warnings: [...(options.observation.advice ?? [])],
     versions: Map.groupBy([...(earlier.previous?.resources ?? []), ...(earlier.leftovers ?? [])], ({ id }) => id),
     subjects: subjectsOf(options.rendered),
+  }
+}
+
+/** A change of single components does not take over what an unfinished release has left in others. */
+function leftIn(components: readonly string[], earlier: EarlierReleases, { resources }: Rendered): EarlierReleases {
+  const { leftovers = [], unproven = [] } = earlier
+  const isOfOther = ({ component }: Resource) => !components.includes(component)
+  const others = new Set(resources.filter(isOfOther).map(({ id }) => id))
+  return {
+    ...earlier,
+    leftovers: leftovers.filter((one) => !isOfOther(one) || others.has(one.id)),
+    unproven: new Set([...unproven].filter((id) => !others.has(id))),
   }
 }
 

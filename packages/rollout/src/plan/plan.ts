@@ -22,7 +22,7 @@ export const intentSchema = z.discriminatedUnion('kind', [
     kept: z
       .array(z.string())
       .exactOptional()
-      .describe('Chains that were not rolled back, because they had passed a rule change'),
+      .describe('Components that were not rolled back: those not named, or chains that had passed a rule change'),
   }),
   z.strictObject({ kind: z.literal('remove') }),
 ])

@@ -4,6 +4,7 @@ import { lateMigrationsOf } from '../plan/data/may-migrate.ts'
 import { withoutPort } from '../routes/test-request.ts'
 import { isRestoredFromBefore, readBreaks } from '../store/data-breaks.ts'
 import type { TargetAccess } from '../store/target-context.ts'
+import { withNeeded } from './component-state.ts'
 import { type BrokenRequest, isAbout, type Migration, readKnownFacts, writeKnownFacts } from './known-facts.ts'
 import type { Release } from './release.ts'
 import { migrationsIn } from './released-sentences.ts'
@@ -50,11 +51,27 @@ export async function breakingFor(
 /** Finds the first migration on whose data `destination` is known to fail. `releases` reach back to it. */
 export async function breakingMigrationOf(
   context: TargetAccess,
-  destination: Pick<Release, 'number' | 'rendered'>,
+  destination: Pick<Release, 'number' | 'rendered'> & { readonly only?: readonly string[] | undefined },
   releases: readonly Release[],
 ): Promise<PastMigration | undefined> {
-  const migrations = await readMigrations(context, releases)
+  const migrations = migrationsAround(destination, await readMigrations(context, releases))
   return (await breakingFor(context, destination, { migrations, releases }))[0]
+}
+
+/** Selects the migrations that matter to a rollback of single components: of the data that they use, or that broke their requests. */
+export function migrationsAround(
+  destination: Pick<Release, 'rendered'> & { readonly only?: readonly string[] | undefined },
+  migrations: readonly PastMigration[],
+): readonly PastMigration[] {
+  const { only, rendered } = destination
+  if (only === undefined) return migrations
+  const used = withNeeded(destination, only)
+  const ids = rendered.resources.filter(({ component }) => only.includes(component)).map(({ id }) => id)
+  return migrations.filter(
+    ({ component, stores, broken }) =>
+      [component, ...stores].some((name) => used.has(name)) ||
+      broken.some(({ workloads }) => workloads.some(({ id }) => ids.includes(id))),
+  )
 }
 
 export function breakingMigrationText(destination: number, { release }: PastMigration): string {

@@ -147,8 +147,8 @@ async function withKnownChecks(release: Release, readFacts: () => Promise<readon
 }
 
 /**
- * Whether the release describes the state after a rollback that did not restore an earlier release exactly, for example
- * because a chain kept its rules. It is written before the failed release is finished, so the failed one may still have
+ * Whether the release may describe the state after an automatic rollback that did not restore an earlier release exactly, for
+ * example because a chain kept its rules. It is written before the failed release is finished, so the failed one may still have
  * to be taken over.
  */
 function followsFailed({ intent }: Release): boolean {

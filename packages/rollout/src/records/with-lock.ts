@@ -17,12 +17,14 @@ interface LockOptions extends TargetContext {
   readonly lock?: LeaseLock | undefined
   /** How long to wait for routine work of the watcher, or for the lease of a killed command; by default not at all. */
   readonly watcherWaitMs?: number | undefined
+  /** Whether to wait as long for any other command. */
+  readonly queues?: boolean | undefined
   readonly emit?: (event: { readonly type: 'plan-delayed'; readonly reason: string; readonly atMs: number }) => void
 }
 
 /**
  * Runs `task` while holding the release's lock. Throws `ROLLOUT_LOCKED` as soon as another command that holds it is known to be
- * alive, and after `watcherWaitMs` if the watcher holds it.
+ * alive, and after `watcherWaitMs` if the watcher holds it or this command `queues`.
  *
  * `lost` aborts when the lock was taken over, which only happens to a holder that could not renew it in time. Another
  * command is then at work, and this one must not change anything any more.
@@ -51,14 +53,14 @@ export async function withLock<T>(
 }
 
 async function acquire(options: LockOptions) {
-  const { target, clock, holder, signal, emit, lock = target.lock, watcherWaitMs = 0 } = options
+  const { target, clock, holder, signal, emit, lock = target.lock, watcherWaitMs = 0, queues } = options
   const untilMs = clock.nowMs() + watcherWaitMs
   let firstSeen: LeaseHolder | undefined
   let announced: string | undefined
   for (;;) {
     const result = await lock.acquire({ holder, ttlMs, signal })
     if (result.state !== 'held') {
-      if (!result.wasFree || firstSeen === undefined || isWatcher(firstSeen)) return result.lease
+      if (queues || !result.wasFree || firstSeen === undefined || isWatcher(firstSeen)) return result.lease
       // A command that has released its lock was alive, and may have outdated what this one has read.
       await result.lease[Symbol.asyncDispose]()
       throw await lockedError(firstSeen, options)
@@ -67,12 +69,13 @@ async function acquire(options: LockOptions) {
     firstSeen ??= by
     const leftMs = untilMs - clock.nowMs()
     const mayBeDead = lock.outlivesHolder && by.expiresAtMs === firstSeen.expiresAtMs
-    if (leftMs <= 0 || !(isWatcher(by) ? await doesRoutineWork(options) : mayBeDead))
+    if (leftMs <= 0 || !(isWatcher(by) ? await doesRoutineWork(options) : queues || mayBeDead))
       throw await lockedError(by, options)
     const work = (isWatcher(by) ? await workOf(by, options) : undefined) ?? announced ?? 'its work'
-    const reason = isWatcher(by)
-      ? `waiting up to ${spanInWords(watcherWaitMs)} for ${by.holder} to finish ${work}`
-      : `waiting up to ${spanInWords(ttlMs)} for the lock of ${by.holder}, which expires if that command was killed`
+    const reason =
+      isWatcher(by) || queues
+        ? `waiting up to ${spanInWords(watcherWaitMs)} for ${by.holder} to finish ${work}`
+        : `waiting up to ${spanInWords(ttlMs)} for the lock of ${by.holder}, which expires if that command was killed`
     if (work !== announced) emit?.({ type: 'plan-delayed', reason, atMs: clock.nowMs() })
     announced = work
     await clock.sleep({ ms: Math.min(retryMs, leftMs), signal })

@@ -66,10 +66,10 @@ export async function overviewOf(context: TargetContext & Pick<SnapshotOptions, 
   }
 }
 
-/** An automatic rollback may record its result as a further release. Only such a one has a list of what it has `kept`. */
+/** An automatic rollback may record its result as a further release. That has a list of what it has `kept`, and the same author. */
 function lastRolledBack(releases: readonly Release[]): number | undefined {
-  const intent = releases.at(-1)?.intent
-  const attempt = releases.at(intent?.kind === 'rollback' && intent.kept ? -2 : -1)
+  const { intent, by } = releases.at(-1) ?? {}
+  const attempt = releases.at(intent?.kind === 'rollback' && intent.kept && by === releases.at(-2)?.by ? -2 : -1)
   return attempt?.status === 'rolled-back' ? attempt.number : undefined
 }
 

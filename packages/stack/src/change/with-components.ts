@@ -73,6 +73,12 @@ export function takeComponents(running: Stack | undefined, wanted: Stack, names:
   return withComponents({ stack: taken, components, beside: wanted })
 }
 
+/** Throws `STACK_COMPONENT_UNKNOWN` for a name that is not among the `known` ones. */
+export function refuseUnknownComponents(names: readonly string[], running: Stack, known: readonly string[]): void {
+  for (const name of names.filter((one) => !known.includes(one)))
+    throw partOfProject(name, running) ?? unknownComponent(name, Object.keys(running.components))
+}
+
 /**
  * Replaces the images of a stack by `references` to the same repositories.
  *

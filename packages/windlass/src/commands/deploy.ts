@@ -1,15 +1,19 @@
+import type { Hold } from '@windlass/rollout/change-context'
+import { inTurn, queueDeploy } from '@windlass/rollout/component-lock'
 import { outputsInUse } from '@windlass/rollout/deploy-progress'
 import { readPublicOutputs } from '@windlass/rollout/public-outputs'
 import { pinImages, takeComponents } from '@windlass/stack/with-components'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
-import { deployFile } from '../deploy/deploy-file.ts'
+import { deployFile, headingOfDeploy } from '../deploy/deploy-file.ts'
 import type { DeployFlags } from '../deploy/deploy-options.ts'
 import { deployResult } from '../deploy/deploy-result.ts'
+import { interruptUpgrade } from '../deploy/upgrade/cancel-upgrade.ts'
 import { withRole } from '../failover/clusters.ts'
 import { withImages } from '../images/with-images.ts'
 import { checkSetValueFlags } from '../load/set-values.ts'
 import { stackFiles } from '../load/text-file.ts'
-import { loadWanted, runningStack, sayWarnings } from '../load/wanted-stack.ts'
+import { loadWanted, presentStack, runningStack, sayWarnings } from '../load/wanted-stack.ts'
+import { delayReporter, procedureOf } from '../operate/procedure.ts'
 import { routeLines, serviceAddresses, serviceAddressLines, worthNaming } from '../operate/service-addresses.ts'
 import { withOutputsShown } from '../operate/shown-outputs.ts'
 import { withImageLines } from '../reporters/image-reporter.ts'
@@ -35,33 +39,38 @@ export type DeployArguments = DeployFlags & DescriptionFlags & { readonly file: 
 
 /** Deploys a description, or keeps the previous release if that fails. With `dryRun` it only shows the plan. */
 export async function deploy(options: DeployArguments, context: CommandContext): Promise<CommandResult> {
+  const { image: references = [], component: only, updateImages: update } = options
   const loaded = await loadWanted({ ...options, isToDeploy: true }, context)
   await using target = await openTarget(loaded.stack, context)
+  const access = { target, signal: context.interruption.drain }
   const command = options.dryRun === true ? 'plan' : 'deploy'
   sayTarget(target, context, command, options.file ?? loaded.stack.name)
+  const queued = only && !options.dryRun && !options.buildOnly ? await queueDeploy(access, only) : undefined
   sayWarnings(loaded.warnings, context)
   if (loaded.stack.target !== 'local') sayWarningLines(envFileWarnings(context), context)
   if (options.pull) await (await import('../compose/pull-tags.ts')).pullTags(options, target, context)
-  const { image: references = [], component: only, updateImages: update } = options
   const pinned = pinImages({ stack: loaded.stack, references, directory: context.directory, exists: stackFiles.exists })
   const { stack: wanted, images } = await withImages(pinned, target, context, { build: !options.dryRun, update, only })
   if (options.buildOnly) {
     const lines = images.map(({ component, image }) => `${component}: ${image}`)
     return done({ images }, lines.length > 0 ? lines : ['no component has an image to build'])
   }
-  const chosen = only
-    ? takeComponents(await runningStack(target.records, context.interruption.drain), wanted, only)
-    : wanted
-  checkSetValueFlags(chosen, options)
-  const stack = await withRole({ stack: chosen, target }, options, context)
-  const result = await deployFile({
-    stack,
-    target,
-    command,
-    intent: { kind: 'deploy' },
-    flags: options,
-    context,
-  })
+  const run = async (hold?: Hold) => {
+    const running = only && ((await presentStack(access, only)) ?? (await runningStack(target.records, access.signal)))
+    const chosen = only ? takeComponents(running, wanted, only) : wanted
+    checkSetValueFlags(chosen, options)
+    const stack = await withRole({ stack: chosen, target, hold }, options, context)
+    const intent = { kind: 'deploy' } as const
+    return { stack, result: await deployFile({ stack, target, command, intent, flags: options, context, only, hold }) }
+  }
+  if (queued && options.cancelUpgrade) await interruptUpgrade({ target, context })
+  const { stack, result } = queued
+    ? await inTurn(
+        procedureOf(command, target, context, delayReporter(context)),
+        { ...queued, ...headingOfDeploy(wanted, options, context) },
+        run,
+      )
+    : await run()
   // The release has ended, so a first Ctrl-C must not hide its result.
   const signal = context.interruption.force
   const release = result.state === 'deployed' || result.state === 'unchanged' ? result.release : undefined

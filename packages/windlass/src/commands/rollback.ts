@@ -1,17 +1,18 @@
-import { mayFail } from '@windlass/errors/may-fail'
 import {
   breakingMigrationOf,
   breakingMigrationText,
   lateMigrationAfter,
+  migrationsAround,
   readMigrations,
 } from '@windlass/rollout/breaking-migration'
 import type { ChangeOptions } from '@windlass/rollout/change'
 import type { ChangeContext } from '@windlass/rollout/change-context'
 import type { Command } from '@windlass/rollout/command'
 import { commandOf, commandText } from '@windlass/rollout/command'
+import { withNeeded } from '@windlass/rollout/component-state'
 import { type ConsentFlags, consentsOf, flagOf } from '@windlass/rollout/consent'
 import { isBroken } from '@windlass/rollout/failed-checks'
-import { isHalfway, latestRelease, readHistory } from '@windlass/rollout/history'
+import { isHalfway, latestRelease } from '@windlass/rollout/history'
 import { outdatedOutputs } from '@windlass/rollout/lost-setups'
 import type { OutputReplacement } from '@windlass/rollout/plan'
 import type { Release } from '@windlass/rollout/release'
@@ -23,7 +24,6 @@ import type {
   ReleaseOptions,
   WantedRelease,
 } from '@windlass/rollout/release-context'
-import { returnTo } from '@windlass/rollout/release-intent'
 import type { ClientHandling } from '@windlass/rollout/restore-clients'
 import { releaseToRepair, rollBackWithData } from '@windlass/rollout/roll-back-data'
 import {
@@ -32,17 +32,17 @@ import {
   rollbackDestination,
 } from '@windlass/rollout/rollback-destination'
 import { runRelease } from '@windlass/rollout/run-release'
-import { migratedVerdict, readVerdicts } from '@windlass/rollout/verdicts'
 import { currentNameOf } from '@windlass/stack/former-name'
 import { stackSchema } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
 import { confirmRisk } from '../deploy/confirm-risk.ts'
 import { deployResult } from '../deploy/deploy-result.ts'
-import { withKeptSecrets } from '../deploy/kept-secrets.ts'
 import { keepingOutputs } from '../deploy/outputs/kept-outputs.ts'
 import { rollbackReplacements, settleOutputs, withReplacements } from '../deploy/outputs/present-outputs.ts'
 import { releaseOn, withTargetNotes } from '../deploy/release-on.ts'
 import { confirmRepeatedMigrations } from '../deploy/repeated-migrations.ts'
+import { readRollbackChoice, wantedByRollback } from '../deploy/rollback-wanted.ts'
+import { confirmSameHistory } from '../deploy/same-history.ts'
 import { interruptUpgrade } from '../deploy/upgrade/cancel-upgrade.ts'
 import { onEveryCluster } from '../failover/every-cluster.ts'
 import { rollbackClusters } from '../failover/joint-history.ts'
@@ -57,7 +57,7 @@ import { sayWarningLines } from '../reporters/warning-lines.ts'
 import { sayTarget } from '../target/open-target.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 
-/** Runs `windlass rollback`, which creates a new release with exactly the rendered resources of an earlier one. */
+/** Runs `windlass rollback`, which creates a new release with the programs and settings of an earlier one. */
 export const rollback = onEveryCluster(rollBackTarget, { isChanging: true, choose: rollbackClusters })
 
 interface RollbackFlags extends RunningFlags, ConsentFlags {
@@ -70,8 +70,10 @@ interface RollbackFlags extends RunningFlags, ConsentFlags {
   readonly clients?: ClientHandling | undefined
   /** Whether to back up data that the rollback may migrate. */
   readonly backup?: boolean
-  /** Whether secrets keep their present values. */
-  readonly keepSecrets?: boolean
+  /** Whether secrets keep their present values. By default, only those of charts, compose projects and failed releases return. */
+  readonly keepSecrets?: boolean | undefined
+  /** The only components to return. */
+  readonly component?: readonly string[] | undefined
   readonly yes?: boolean
   readonly timeout?: number | undefined
 }
@@ -99,9 +101,16 @@ interface Rollback extends Destination {
 }
 
 export async function rollBackTarget(flags: RollbackFlags, context: CommandContext): Promise<CommandResult> {
-  const { emergency, restore, clients, keepSecrets, dryRun: isDryRun } = flags
+  const { emergency, restore, clients, keepSecrets, component: only = [], dryRun: isDryRun } = flags
   if (clients && !restore)
     throw usageError('--clients is for a rollback that exchanges data.', 'Add --restore, or leave --clients out.')
+  if (only.length > 0 && (restore || emergency))
+    throw usageError(
+      `--${restore ? 'restore' : 'emergency'} changes the whole stack, so it cannot be combined with --component.`,
+      restore
+        ? 'Roll the component back without --restore, and then `restore` its data with --at.'
+        : 'Leave one of them out.',
+    )
   await using target = await openRunningTarget(flags, context)
   const destination = await chooseDestination(flags, target, context)
   const { number, wanted, replacedOutputs } = destination
@@ -125,7 +134,8 @@ export async function rollBackTarget(flags: RollbackFlags, context: CommandConte
     restore && '--restore',
     clients !== undefined && `--clients=${clients}`,
     emergency && '--emergency',
-    keepSecrets && '--keep-secrets',
+    ...only.flatMap((name) => ['--component', name]),
+    keepSecrets !== undefined && (keepSecrets ? '--keep-secrets' : '--keep-secrets=false'),
     flags.acceptMigratedData && flagOf('migrated-data'),
   )
   const mode = restore ? rollBackProgramsAndData : emergency ? recreatePrograms : rollBackPrograms
@@ -149,13 +159,22 @@ async function chooseDestination(
 ): Promise<Destination> {
   const { records } = target
   const signal = context.interruption.drain
-  const { releases, damaged } = await readHistory({ records, signal })
+  const known = await readRollbackChoice(flags, target, signal)
+  const { releases, damaged, verdictOf } = known
   const requested = flags.release ?? (flags.restore ? await releaseToRepair(releases, records, signal) : undefined)
-  const choice = { releases, damaged, number: requested, isEmergency: flags.emergency }
+  const choice = { ...known, number: requested }
   const release = rollbackDestination(choice)
-  const { number, description } = release
-  sayTarget(target, context, 'rollback', `to release ${number}`)
-  const backups = await backupsFor(number, records, signal)
+  const { number } = release
+  sayTarget(
+    target,
+    context,
+    'rollback',
+    `${flags.component ? `${flags.component.join(', ')} ` : ''}to release ${number}`,
+  )
+  const state = await wantedByRollback(choice, release, { target, signal })
+  const { description, rendered, only } = state
+  const used = only && withNeeded(state, only)
+  const backups = (await backupsFor(number, records, signal)).filter(({ component }) => used?.has(component) ?? true)
   if (flags.restore && backups.length === 0)
     throw usageError(
       `No release after ${number} took a backup first.`,
@@ -163,27 +182,25 @@ async function chooseDestination(
     )
   // Without one of these flags, a release rule refuses the rollback.
   const isAccepted = !flags.restore && (flags.acceptMigratedData || flags.emergency)
-  const breaking = isAccepted ? await breakingMigrationOf({ target, signal }, release, releases) : undefined
-  const kept = flags.keepSecrets ? await withKeptSecrets(release, { target, releases }, signal) : undefined
+  const breaking = isAccepted
+    ? await breakingMigrationOf({ target, signal }, { number, rendered, only }, releases)
+    : undefined
   const wanted = {
-    ...returnTo(release),
-    ...kept,
+    ...state,
     fileDescription: await loadCurrentFile(flags.file, stackSchema.safeParse(description).data, context),
     warnings: [
+      ...(state.warnings ?? []),
       ...brokenReleaseWarnings(choice, release),
       ...(breaking ? [breakingMigrationText(number, breaking)] : []),
-      ...doubtfulReleaseWarnings(
-        releases,
-        release,
-        await readVerdicts({ records, signal }).catch(mayFail({ fallback: migratedVerdict })),
-      ),
+      ...(only ? [] : doubtfulReleaseWarnings(releases, release, verdictOf)),
       ...damaged.map(({ error }) => error.message),
-      ...(flags.dryRun && !flags.restore
+      ...(flags.dryRun && !flags.restore && !only
         ? backups.map((one) => `${newerDataNote(one)} --restore returns to that backup.`)
         : []),
     ],
   }
-  return { number, wanted, releases, backups, replacedOutputs: rollbackReplacements(latestRelease(releases), release) }
+  const replacedOutputs = rollbackReplacements(latestRelease(releases), { ...release, description })
+  return { number, wanted, releases, backups, replacedOutputs }
 }
 
 /** Performs a normal rolling rollback. Only this mode has a timeout, because the other modes must not be interrupted. */
@@ -201,8 +218,9 @@ async function recreatePrograms(rollback: Rollback): Promise<CommandResult> {
 }
 
 function confirmationsOf(rollback: Rollback, yes: boolean) {
-  const { replacedOutputs, context } = rollback
+  const { replacedOutputs, releases, context } = rollback
   return [
+    confirmSameHistory(releases),
     confirmLateMigration(rollback, yes, context),
     confirmRepeatedMigrations(yes, context),
     confirmReturningOutputs(replacedOutputs, yes, context),
@@ -262,7 +280,9 @@ async function resultOfPrograms(rollback: Rollback, result: DeployResult): Promi
   const noted = await withTargetNotes(flags.dryRun ? withReplacements(result, replaced) : result, target, context)
   const { data, lines, ...rest } = deployResult(noted, target, addresses)
   const next = isDeployed
-    ? [`The rollback did not change your files. Fix or revert them, then run: ${windlass('deploy')}`]
+    ? [
+        `The rollback did not change your files. Fix or revert them, then run: ${windlass(['deploy', ...(flags.component ?? [])].join(' --component '))}`,
+      ]
     : []
   const hasOlder = releases.some((one) => one.number < number && one.status === 'deployed' && !isHalfway(one, releases))
   if (result.state === 'unchanged' && flags.release === undefined && hasOlder)
@@ -271,9 +291,7 @@ async function resultOfPrograms(rollback: Rollback, result: DeployResult): Promi
     )
   if (isDeployed && (isIntermediate || replaced.length > 0))
     next.push('To keep the outputs that serve now, such as a contract, add --keep-outputs.')
-  const secrets =
-    flags.keepSecrets && result.state === 'deployed' ? ['The secrets have kept their present values.'] : []
-  return { ...rest, lines: [...lines, ...secrets, ...next], data: { ...data, backups } }
+  return { ...rest, lines: [...lines, ...next], data: { ...data, backups } }
 }
 
 async function addressesOf(
@@ -291,14 +309,14 @@ async function addressesOf(
 
 /** Warns before a rollback across a migration in a post-upgrade hook, and asks whether to go on. Throws `WINDLASS_DECLINED`. */
 function confirmLateMigration(
-  { number, releases }: { readonly number: number; readonly releases: readonly Release[] },
+  { number, releases, wanted }: Destination,
   yes: boolean,
   context: CommandContext,
 ): Precaution {
   return async ({ changeContext, isDryRun, say }) => {
     const destination = releases.find((release) => release.number === number)
-    const migrating =
-      destination && lateMigrationAfter(destination, releases, await readMigrations(changeContext, releases))
+    const migrations = migrationsAround(wanted, await readMigrations(changeContext, releases))
+    const migrating = destination && lateMigrationAfter(destination, releases, migrations)
     if (migrating === undefined) return
     const remedy = 'If the migration has removed or renamed anything, deploy a correction instead.'
     const warning = `Release ${migrating.number} migrates in a post-upgrade hook, so release ${number} was never tested on that data. ${remedy}`

@@ -1,6 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { extname } from 'node:path'
 import { systemClock } from '@windlass/facts/clock'
+import { readIntactReleases } from '@windlass/rollout/history'
 import { refuseUnscheduledRule } from '@windlass/rollout/unscheduled-rule'
 import type { StackChange } from '@windlass/stack/change'
 import { changeStack } from '@windlass/stack/change-stack'
@@ -20,7 +21,7 @@ import { commandWords, shellWord } from '../load/command-words.ts'
 import { openRunningTarget, type RunningFlags } from '../load/running-release.ts'
 import { stackFileHere } from '../load/stack-file.ts'
 import { decodeText, stackFiles } from '../load/text-file.ts'
-import { releasedStack } from '../load/wanted-stack.ts'
+import { presentStack, releasedStack } from '../load/wanted-stack.ts'
 import { sayTarget } from '../target/open-target.ts'
 
 interface SetOptions extends DeployFlags, RunningFlags {
@@ -49,12 +50,15 @@ export const setConfig: SetCommand<{ readonly 'key=value': readonly string[] }> 
   return set({ changes: pairs.map((pair) => configChange(component, pair)), ...flags }, context)
 }
 
-/** Changes the description of the last release and deploys it; later edits of the stack file are ignored. */
+/** Changes the description of what runs and deploys it; later edits of the stack file are ignored. */
 export async function set(options: SetOptions, context: CommandContext): Promise<CommandResult> {
   const { write } = options
   await using target = await openRunningTarget(options, context)
   const file = options.file ?? stackFileHere(context)
-  const last = await releasedStack(target.records, context.interruption.drain, file)
+  const signal = context.interruption.drain
+  const only = options.changes.map(({ component }) => component)
+  const seen = await readIntactReleases({ records: target.records, signal })
+  const last = (await presentStack({ target, signal }, only)) ?? (await releasedStack(target.records, signal, file))
   for (const { component } of options.changes)
     if (!Object.hasOwn(last.components, component)) await refuseWorkload(component, target, context)
   const { windlass } = commandWords(options, last, context)
@@ -62,7 +66,7 @@ export async function set(options: SetOptions, context: CommandContext): Promise
     stack: last,
     target,
     clock: systemClock,
-    signal: context.interruption.drain,
+    signal,
     setCommand: (component: string, setting: string) => windlass(`set config ${component} ${shellWord(setting)}`),
   }
   for (const change of options.changes) await refuseUnscheduledRule(change, running)
@@ -77,8 +81,7 @@ export async function set(options: SetOptions, context: CommandContext): Promise
   const words = changes.map(changeText).join(', ')
   sayTarget(target, context, 'set', words)
   const intent = { kind: 'set' as const, change: words }
-  const only = changes.map(({ component }) => component)
-  const deploy = { stack, target, command: 'set', intent, flags: options, context, only }
+  const deploy = { stack, target, command: 'set', intent, flags: options, context, only, seen }
   const upgrade = await findUpgrade(deploy)
   const result = await settleUpgrade(deploy, upgrade, await deployStack({ ...deploy, stack: upgrade.stackForNow }))
   const deployed = deployResult(result, target)

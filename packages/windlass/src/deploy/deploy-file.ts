@@ -1,15 +1,17 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { commandText } from '@windlass/rollout/command'
 import { latestRelease, readIntactReleases } from '@windlass/rollout/history'
-import { holdLocks } from '@windlass/rollout/hold-locks'
+import { type ChangeHeading, holdLocks } from '@windlass/rollout/hold-locks'
 import type { Plan } from '@windlass/rollout/plan'
 import { readPublicOutputs } from '@windlass/rollout/public-outputs'
 import type { DeployResult } from '@windlass/rollout/release-context'
 import { withUnverifiedChecks } from '@windlass/rollout/verdict-schema'
 import { outputNamesOf } from '@windlass/stack/job-outputs'
+import type { Stack } from '@windlass/stack/stack'
+import type { CommandContext } from '../command.ts'
 import { hasSecretVariables } from '../load/compose-flags.ts'
 import { delayReporter, procedureOf } from '../operate/procedure.ts'
-import type { DeployOptions } from './deploy-options.ts'
+import type { DeployFlags, DeployOptions } from './deploy-options.ts'
 import { deployCommand, deployStack } from './deploy-stack.ts'
 import { OutputStages, usedJobs } from './outputs/output-stages.ts'
 import { settleOutputs } from './outputs/present-outputs.ts'
@@ -93,12 +95,19 @@ function withLock(
 
 /** Adds the command that repeats this deploy, which is suggested after a failure. */
 function withRepeatingCommand(options: DeployOptions): DeployOptions {
-  const envFiles = hasSecretVariables(options.stack) ? options.context.envFiles : undefined
-  const { intent, flags } = options
-  // The arguments of `set` and `--set` may be secret.
-  const isRepeatable = intent.kind === 'deploy' && !flags.set && !flags.setString
-  const repeatedBy = isRepeatable ? deployCommand(flags, envFiles) : undefined
-  return { repeatedBy, ...options }
+  const { stack, intent, flags, context } = options
+  // The arguments of `set` may be secret.
+  return {
+    repeatedBy: intent.kind === 'deploy' ? headingOfDeploy(stack, flags, context).command : undefined,
+    ...options,
+  }
+}
+
+/** Names a deploy, with the command that repeats it. It has none with `--set`, whose arguments may be secret. */
+export function headingOfDeploy(stack: Stack, flags: DeployFlags, { envFiles }: CommandContext): ChangeHeading {
+  if (flags.set || flags.setString) return { what: 'deploy' }
+  const command = deployCommand(flags, hasSecretVariables(stack) ? envFiles : undefined)
+  return { what: commandText(command), command }
 }
 
 type Deployed = Exclude<DeployResult, { state: 'planned' }>

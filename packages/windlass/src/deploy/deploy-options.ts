@@ -2,6 +2,7 @@ import type { Hold } from '@windlass/rollout/change-context'
 import type { Command } from '@windlass/rollout/command'
 import type { ConsentFlags } from '@windlass/rollout/consent'
 import type { ReleasePurpose } from '@windlass/rollout/plan'
+import type { Release } from '@windlass/rollout/release'
 import type { Stack } from '@windlass/stack/stack'
 import type { CommandContext } from '../command.ts'
 import type { SetValueFlags } from '../load/set-values.ts'
@@ -41,12 +42,14 @@ export interface DeployOptions {
   readonly intent: ReleasePurpose
   readonly flags: DeployFlags
   readonly context: CommandContext
-  /** The components that `set` names. */
-  readonly only?: readonly string[]
+  /** The components that `set` or `--component` names. All others stay as they are. */
+  readonly only?: readonly string[] | undefined
+  /** The recent history from which `stack` was derived, if that happened outside the lock. */
+  readonly seen?: readonly Release[]
   /** The jobs that return to the version whose outputs are in use. */
   readonly revertedJobs?: readonly string[]
   /** The lock of the enclosing change, if this deploy is a part of one. */
-  readonly hold?: Hold
+  readonly hold?: Hold | undefined
   /** When the whole deploy began, with its builds and earlier releases. */
   readonly startedAtMs?: number
   /** Whether the release only runs the jobs of a first deploy. */

@@ -200,9 +200,11 @@ function outcomeLines(result: EndedRelease, addresses: readonly string[]): reado
 /** Says how a rollback relates to the release that it has returned to. */
 function rollbackInWords(to: number, plan: Plan): string {
   const skipped = skippedJobs(plan)
-  return skipped.length === 0
-    ? `the same as release ${to}`
-    : `a rollback to release ${to} that skipped ${skipped.join(' and ')}`
+  const returned = plan.only?.filter((name) =>
+    plan.operations.some(({ kind, component }) => kind !== 'gate' && component === name),
+  )
+  const rollback = `a rollback ${returned?.length ? `of ${returned.join(', ')} ` : ''}to release ${to}`
+  return skipped.length === 0 ? rollback : `${rollback} that skipped ${skipped.join(' and ')}`
 }
 
 /** Lists the commands that tell more about a failure. */

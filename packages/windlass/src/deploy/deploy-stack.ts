@@ -23,12 +23,13 @@ import { keepingOutputs } from './outputs/kept-outputs.ts'
 import { prepareRelease } from './prepare-release.ts'
 import { releaseOn, withTargetNotes } from './release-on.ts'
 import { confirmRepeatedMigrations } from './repeated-migrations.ts'
+import { confirmSameHistory } from './same-history.ts'
 
 /** Renders a stack and deploys it to `target`, showing the progress. */
 export async function deployStack(options: DeployOptions): Promise<DeployResult> {
   const { target, command, intent, flags, context } = options
   const signal = context.interruption.drain
-  const { stack, prepared, composeFiles, isWholeFile, warnings, unusedVariables } = await prepareRelease(options)
+  const { stack, prepared, only, composeFiles, isWholeFile, warnings, unusedVariables } = await prepareRelease(options)
   await confirmTakeover({ target, stack }, flags, context)
   const file = intent.kind === 'deploy' ? (flags.file ?? stackFileHere(context)) : undefined
   const checkout = intent.kind === 'deploy' ? (file ?? composeFiles[0]) : undefined
@@ -41,7 +42,7 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
     fileDescription: isWholeFile ? undefined : await loadCurrentFile(flags.file, stack, context),
     warnings: [...(await helmRecordWarnings(stack, target, signal)), ...warnings],
     followsRunning: standing?.relation === 'included',
-    only: options.only,
+    only,
     file: file && resolve(context.directory, file),
     details: { startedAtMs: options.startedAtMs, commit, isFirstPart: options.isFirstPart, unusedVariables },
     environment: stack.environment,
@@ -53,6 +54,7 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
   const asking = { commit, yes: Boolean(flags.yes || flags.watch), words: commandWords(flags, stack, context) }
   const deploy = release({
     confirmations: [
+      ...(options.seen ? [confirmSameHistory(options.seen)] : []),
       ...(standing ? [confirmOlderCheckout(standing, asking, context)] : []),
       confirmRepeatedMigrations(asking.yes, context),
     ],

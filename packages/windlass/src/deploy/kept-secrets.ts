@@ -1,12 +1,12 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Plan } from '@windlass/rollout/plan'
-import { changesSecretValues, returningSecrets } from '@windlass/rollout/reverted-secrets'
+import type { WantedRelease } from '@windlass/rollout/release-context'
+import { changesSecretValues } from '@windlass/rollout/reverted-secrets'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import { isOfCompose, isSecretObject, secretNamesOf } from '@windlass/target/object-traits'
-import { isSetValuesId, type Rendered, type Resource, storedValuesAnnotation } from '@windlass/target/resource'
+import { isSetValuesId, type Resource, storedValuesAnnotation } from '@windlass/target/resource'
 import { objectBody } from '@windlass/target/resource-body'
-import { withoutContentHash } from '@windlass/target/resource-id'
 import { usageError } from '../command.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 
@@ -19,27 +19,30 @@ interface PresentSecrets {
   readonly signal: AbortSignal
 }
 
-/** Offers `--keep-secrets` if the plan of a rollback reverts secrets. */
-export function keepSecretsAdvice({ operations, rendered }: Plan, running: Rendered | undefined): readonly string[] {
-  return operations.some(changesSecretValues) || returningSecrets(rendered, running).length > 0
+/** Offers `--keep-secrets` if the plan of a rollback reverts the Secrets of a chart or of manifests. */
+export function keepSecretsAdvice({ operations }: Plan): readonly string[] {
+  return operations.some(changesSecretValues)
     ? ['This rollback reverts secrets. With --keep-secrets, keys that still exist keep their present values.']
     : []
 }
 
-/** Returns an earlier release with the secrets that run now. Throws `WINDLASS_USAGE` if one cannot be kept. */
-export async function withKeptSecrets(
-  release: DescribedRelease,
+/**
+ * Returns an earlier release in which the Secrets of charts and manifests have the values that run now. Throws `WINDLASS_USAGE`
+ * if one cannot be kept.
+ */
+export async function withAdoptedSecretsKept(
+  release: WantedRelease,
   { target, releases }: { readonly target: OpenedTarget; readonly releases: readonly DescribedRelease[] },
   signal: AbortSignal,
 ): Promise<DescribedRelease> {
   const { storedValues } = target
-  const { rendered, description } = release
-  if (rendered.resources.some(({ body }) => isOfCompose(body)))
+  const { rendered, description, only } = release
+  if (rendered.resources.some(({ body, component }) => isOfCompose(body) && (only?.includes(component) ?? true)))
     throw usageError(
       '--keep-secrets cannot tell the secrets of a compose project from its other variables.',
       'Nothing was changed. Deploy the earlier files with the present secrets instead.',
     )
-  if (storedValues === undefined) return { rendered: target.withRunningSecrets?.(rendered) ?? rendered, description }
+  if (storedValues === undefined) return { rendered, description }
   const digests = new Map((await target.observe({ signal })).resources.map(({ id, digest }) => [id, digest]))
   const applied = releases
     .flatMap(({ rendered }) => rendered.resources)
@@ -47,16 +50,16 @@ export async function withKeptSecrets(
   return withPresentSecrets(release, { applied, storedValues, signal })
 }
 
-/** Returns an earlier release with the present values of its Secrets. Throws `WINDLASS_USAGE` if one cannot be kept. */
+/** Returns an earlier release with the present values of its adopted Secrets. Throws `WINDLASS_USAGE` if one cannot be kept. */
 export async function withPresentSecrets(
   release: DescribedRelease,
   present: PresentSecrets,
 ): Promise<DescribedRelease> {
   let text = JSON.stringify({ rendered: release.rendered, description: release.description })
-  for (const old of release.rendered.resources.filter(({ body }) => isSecretObject(body))) {
-    const now = present.applied.findLast((one) => identityOf(one) === identityOf(old))
+  for (const old of release.rendered.resources.filter(({ body }) => isSecretObject(body) && !secretNamesOf(body))) {
+    const now = present.applied.findLast((one) => one.id === old.id)
     if (now === undefined || now.digest === old.digest || isSetValuesId(old.id)) continue
-    const names = now.id === old.id ? await adoptedNames(old, now, present) : ownNames(old, now)
+    const names = await adoptedNames(old, now, present)
     if (names) text = text.replaceAll(names.from, names.to)
   }
   const { rendered, description }: DescribedRelease = JSON.parse(text)
@@ -70,13 +73,6 @@ export async function withPresentSecrets(
   return { rendered: { ...rendered, resources }, description }
 }
 
-/** The Secret of an own component is named after its values, so it can only be kept as a whole. */
-function ownNames(old: Resource, now: Resource) {
-  const missing = secretNamesOf(old.body)?.filter((key) => !secretNamesOf(now.body)?.includes(key)) ?? []
-  if (missing.length > 0) throw cannotKeep(now, `it lacks ${missing.join(', ')}, which the earlier release needs`)
-  return { from: nameOf(old), to: nameOf(now) }
-}
-
 /** Keys that were removed from an adopted Secret return, because the earlier pods may need them. */
 async function adoptedNames(old: Resource, now: Resource, { storedValues, signal }: PresentSecrets) {
   const earlier = await storedValues.filled(objectBody(old.body), signal)
@@ -87,10 +83,6 @@ async function adoptedNames(old: Resource, now: Resource, { storedValues, signal
   if (!hasSameText || from === undefined || current.data === undefined)
     throw cannotKeep(now, 'its values are not stored apart from the releases')
   return { from, to: await storedValues.nameOf(nameOf(old), { ...earlier.data, ...current.data }, signal) }
-}
-
-function identityOf({ id, body }: Resource): string {
-  return secretNamesOf(body) ? withoutContentHash(id) : id
 }
 
 function nameOf({ body }: Resource): string {

@@ -50,7 +50,7 @@ export function lossWarnings(stack: Stack, warn: (text: string) => void): Precau
     const warnings = [
       ...backupWarnings(stack).filter((text) => !known.includes(text)),
       ...(plan.intent.kind === 'rollback'
-        ? keepSecretsAdvice(plan, current?.rendered)
+        ? keepSecretsAdvice(plan)
         : replacedSecrets(stack, applied, running, chartsWithSameValues(stack, latest))),
       ...changedGenesisFiles({ rendered, observation }),
       ...unguardedVotes(running, rendered.resources),

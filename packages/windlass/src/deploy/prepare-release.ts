@@ -1,7 +1,11 @@
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { dependsOnRunning, renderStack } from '@windlass/render/render-stack'
+import { partsOf } from '@windlass/rollout/component-state'
 import { expectedRelease, latestRelease, readLastBegun, readUsableReleases } from '@windlass/rollout/history'
+import { readPresentRelease } from '@windlass/rollout/present-release'
+import { withOnlyDeployed } from '@windlass/rollout/redescribe'
+import type { Release } from '@windlass/rollout/release'
 import { backupsIn, copiesIn } from '@windlass/stack/backups'
 import { secretsOf } from '@windlass/stack/references'
 import type { Stack } from '@windlass/stack/stack'
@@ -20,6 +24,7 @@ import { keepClientDefaults, withDefaultsOfChangedJobs } from './client-defaults
 import { refuseCutSecrets } from './cut-secrets.ts'
 import type { DeployOptions } from './deploy-options.ts'
 import { outdatedCaches } from './outdated-pods.ts'
+import { renderDescription } from './render-description.ts'
 import { startRulesOf } from './start-rules.ts'
 import { unusedVariables } from './unused-variables.ts'
 
@@ -28,6 +33,8 @@ interface PreparedRelease {
   readonly stack: Stack
   /** Its resources, with the code and the secrets that they run with. */
   readonly prepared: Rendered
+  /** The only components to change, with their parts. Without a release that runs, there are no others to keep. */
+  readonly only: readonly string[] | undefined
   readonly composeFiles: readonly string[]
   /** Whether the release deploys all of a stack file, and not some components or a setting. */
   readonly isWholeFile: boolean
@@ -40,7 +47,8 @@ export async function prepareRelease(options: DeployOptions): Promise<PreparedRe
   const { target, intent, flags, context } = options
   const signal = context.interruption.drain
   const isLocal = options.stack.target === 'local'
-  const { stack, compose, rendered, running } = await readAndRender(options)
+  const present = options.only && (await readPresentRelease({ target, signal }, options.only))
+  const { stack, compose, rendered, running } = await readAndRender(options, present)
 
   const isWholeFile = intent.kind === 'deploy' && flags.component === undefined
   const unread =
@@ -64,9 +72,15 @@ export async function prepareRelease(options: DeployOptions): Promise<PreparedRe
   const renewed = await withDefaultsOfChangedJobs(options.stack, { stack, prepared }, stored)
   if (renewed) return prepareRelease({ ...options, stack: renewed })
   const unused = isLocal && isWholeFile ? await unusedVariables(stack, context, stored) : undefined
+  const whole = { description: stack, rendered: withRunningSecrets(prepared, running?.rendered) }
+  const names = [...new Set([...(options.only ?? []), ...(changing ?? [])])]
+  const isPartial = present !== undefined && present.description !== null
   return {
     stack,
-    prepared: withRunningSecrets(prepared, running?.rendered),
+    prepared: isPartial
+      ? await withOnlyDeployed({ present, prepared: whole, names }, renderDescription)
+      : whole.rendered,
+    only: isPartial ? [...new Set([...partsOf(present, names), ...partsOf(whole, names)])] : undefined,
     composeFiles: compose.paths,
     isWholeFile,
     warnings: [...(unread ? [unread] : []), ...(unused?.warnings ?? [])],
@@ -74,7 +88,10 @@ export async function prepareRelease(options: DeployOptions): Promise<PreparedRe
   }
 }
 
-async function readAndRender({ stack: described, command, target, flags, context }: DeployOptions) {
+async function readAndRender(
+  { stack: described, command, target, flags, context }: DeployOptions,
+  present: Release | undefined,
+) {
   const signal = context.interruption.drain
   const { releases } = dependsOnRunning(described)
     ? await readUsableReleases({ records: target.records, signal })
@@ -92,10 +109,10 @@ async function readAndRender({ stack: described, command, target, flags, context
     warn: (warnings) => sayWarningLines(warnings, context),
     signal,
   })
-  const running = expectedRelease(releases)
+  const running = present ?? expectedRelease(releases)
   const outdated = running && flags.updateImages ? outdatedCaches(running).map(({ name }) => name) : []
   const updated = outdated.filter((name) => flags.component?.includes(name) ?? true)
-  const rendered = await renderStack(stack, running && { ...running, updated }, latestRelease(releases))
+  const rendered = await renderStack(stack, running && { ...running, updated }, present ?? latestRelease(releases))
   sayWarnings(await checkControllerPods({ stack, rendered, running }, target.place, signal), context)
   return { stack, compose, rendered, running }
 }

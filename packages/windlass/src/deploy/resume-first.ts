@@ -81,8 +81,8 @@ async function undoneRelease(
 }
 
 /** Returns whether all has started. Throws if the stack is locked, or if a safety rule refuses the start. */
-async function startWhatRan({ command, target, flags, context }: DeployOptions): Promise<boolean> {
-  const procedure = { ...procedureOf(command, target, context, delayReporter(context)), observe: undefined }
+async function startWhatRan({ command, target, flags, context, hold }: DeployOptions): Promise<boolean> {
+  const procedure = { ...procedureOf(command, target, context, delayReporter(context)), observe: undefined, hold }
   const { state } = await change(procedure, resumeIntent(), { consents: consentsOf(flags) })
   return state === 'done'
 }

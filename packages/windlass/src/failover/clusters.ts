@@ -1,5 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
+import type { Hold } from '@windlass/rollout/change-context'
 import { openFailover } from '@windlass/rollout/role-rule'
 import { type Roles, readRoles, writeRoles } from '@windlass/rollout/roles'
 import { withLock } from '@windlass/rollout/with-lock'
@@ -94,7 +95,7 @@ export function withActive(stack: Stack, active: string): Stack {
  * that it knows them when the others do not answer. Throws `WINDLASS_FAILOVER_OPEN` and `WINDLASS_CLUSTER_SILENT`.
  */
 export async function withRole(
-  { stack, target }: Pick<Cluster, 'stack' | 'target'>,
+  { stack, target, hold }: Pick<Cluster, 'stack' | 'target'> & { readonly hold?: Hold | undefined },
   { file, dryRun }: { readonly file: string | undefined; readonly dryRun?: boolean },
   context: CommandContext,
 ): Promise<Stack> {
@@ -112,7 +113,8 @@ export async function withRole(
   const task = async (signal: AbortSignal) => {
     if (((await readRoles(target, signal))?.atMs ?? -1) < roles.atMs) await writeRoles(target, roles, signal)
   }
-  if (!dryRun) await withLock({ ...procedureOf('deploy', target, context, delayReporter(context)), task })
+  if (hold) await task(hold.lost)
+  else if (!dryRun) await withLock({ ...procedureOf('deploy', target, context, delayReporter(context)), task })
   return withActive(stack, roles.active)
 }
 

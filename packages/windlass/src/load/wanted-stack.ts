@@ -1,6 +1,7 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { mayFail } from '@windlass/errors/may-fail'
 import { expectedRelease, latestRelease, readRecentReleases } from '@windlass/rollout/history'
+import { readPresentRelease } from '@windlass/rollout/present-release'
 import type { Omissions } from '@windlass/stack/load-stack'
 import { describeProblem, invalidStack, type Problem } from '@windlass/stack/problem'
 import { parseStack, type Stack } from '@windlass/stack/stack'
@@ -124,6 +125,15 @@ export async function releasedStack(records: RecordStore, signal: AbortSignal, f
 export async function runningStack(records: RecordStore, signal: AbortSignal): Promise<Stack | undefined> {
   const release = expectedRelease(await readRecentReleases({ records, signal }))
   return release?.description ? parseStack(release.description) : undefined
+}
+
+/** The stack as it runs, with what unfinished releases have applied. A change of the `named` components starts from it. */
+export async function presentStack(
+  access: Parameters<typeof readPresentRelease>[0],
+  named: readonly string[],
+): Promise<Stack | undefined> {
+  const description = (await readPresentRelease(access, named))?.description
+  return description ? parseStack(description) : undefined
 }
 
 /** Prints the warnings about a description to stderr, except for standing limits. */

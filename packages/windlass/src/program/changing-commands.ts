@@ -3,6 +3,7 @@ import { onEveryCluster } from '../failover/every-cluster.ts'
 import { clientsOption } from './backup-commands.ts'
 import {
   choosing,
+  collect,
   deploying,
   type Run,
   running,
@@ -94,12 +95,17 @@ export function addChangingCommands(program: Command, run: Run): void {
       .action(run(async () => (await import('../commands/set.ts')).setReplicas))
 
   verifying(running(program.command('rollback')))
-    .argument('[release]', 'release number to roll back to (default: the previous good one)', wholeNumber)
+    .argument('[release]', 'release number to roll back to (default: the previous good version)', wholeNumber)
+    .option('--component <name>', 'return only this component; may be repeated', collect)
     .option('--dry-run', 'only show the plan', false)
     .option('--restore', 'also restore the backups from before later migrations; newer data is set aside', false)
     .addOption(clientsOption())
     .option('--no-backup', 'do not back up data that the rollback may migrate')
-    .option('--keep-secrets', 'keep the present values of secrets', false)
+    .option(
+      '--keep-secrets [boolean]',
+      'false: return secrets too; true: also keep those of charts and of a failed release',
+      trueOrFalse,
+    )
     .option('--emergency', 'delete and recreate all workloads; nothing serves meanwhile', false)
     .option('--yes', 'do not ask for confirmation', false)
     .description('roll back to an earlier release, verified like a deploy')

@@ -36,7 +36,7 @@ export const examples: Readonly<Record<string, readonly [string, string]>> = {
   'set config': ['node mining.maxHashesPerSecond=9000', 'node mining.maxHashesPerSecond=9000 --dry-run'],
   'set replicas': ['api 3', 'api 3 --write windlass.yaml'],
   scale: ['api 3', 'api 3 --write windlass.yaml'],
-  rollback: ['', '3 --dry-run'],
+  rollback: ['--component api', '3 --dry-run'],
   down: ['', '--yes'],
   backup: ['', 'db'],
   'backup list': ['', 'db'],

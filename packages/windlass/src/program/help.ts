@@ -27,7 +27,7 @@ const usualOptions: Readonly<Record<string, readonly string[]>> = {
   plan: ['--file', '--env', '--component', '--image'],
   deploy: ['--file', '--env', '--component', '--image', '--dry-run', '--timeout', '--strict'],
   up: ['--file', '--detach', '--watch', '--boot', '--free-ports', '--yes'],
-  rollback: ['--file', '--env', '--dry-run', '--restore', '--keep-secrets', '--yes'],
+  rollback: ['--file', '--env', '--component', '--dry-run', '--restore', '--yes'],
   restore: ['--file', '--env', '--at', '--undo', '--dry-run', '--yes'],
   resync: ['--file', '--env', '--from', '--undo', '--dry-run', '--yes'],
   verify: ['--file', '--env', '--timeout', '--node', '--facts', '--may-stop', '--is-back'],

@@ -152,7 +152,7 @@ export function createProgram(host: NodeJS.Process): { readonly command: Command
           ShellCompDirective.ShellCompDirectiveNoFileComp = ShellCompDirective.ShellCompDirectiveDefault
           addCompletion(program, { completionCommandName: 'completion' })
         }
-        await program.parseAsync(withProgramSetApart(host.argv.slice(2), program), { from: 'user' })
+        await program.parseAsync(withProgramSetApart(withFlagValues(host.argv.slice(2)), program), { from: 'user' })
         return code
       } catch (error) {
         // Commander has already printed its help or the error in the arguments.
@@ -301,4 +301,10 @@ function withNameExplained(
   return new CodedError(error.code, `\`${command}\` takes a stack file, but ${reason}. Nothing was changed.`, {
     hint: hints.join(' '),
   })
+}
+
+/** `--keep-secrets` may have a value. In `rollback --keep-secrets 3`, it must not take the number of the release for that. */
+function withFlagValues(words: readonly string[]): readonly string[] {
+  const isBare = (word: string, index: number) => word === '--keep-secrets' && /^\d+$/.test(words[index + 1] ?? '')
+  return words.map((word, index) => (isBare(word, index) ? `${word}=true` : word))
 }

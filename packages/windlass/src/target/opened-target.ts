@@ -22,6 +22,7 @@ export interface OpenedTarget extends Target, AsyncDisposable {
     rendered: Rendered,
     options: PrepareOptions & { readonly only?: readonly string[] | undefined; readonly signal: AbortSignal },
   ): Promise<Rendered>
+  readonly withSecretsOf: ClusterTarget['withSecretsOf']
   readonly commandIn: LocalTarget['commandIn']
   /** Only the local target has this method. */
   readonly remarks?: LocalTarget['remarks']
@@ -29,7 +30,6 @@ export interface OpenedTarget extends Target, AsyncDisposable {
   readonly forgotten?: LocalTarget['forgotten']
   readonly keptLogs?: LocalTarget['keptLogs']
   readonly notes?: LocalTarget['notes']
-  readonly withRunningSecrets?: LocalTarget['withRunningSecrets']
   readonly hide?: LocalTarget['hide']
   readonly takeover?: LocalTarget['takeover']
   readonly giveBack?: LocalTarget['giveBack']

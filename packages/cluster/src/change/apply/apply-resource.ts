@@ -72,7 +72,7 @@ export async function applyResource(
   if (kind !== 'Namespace') await inventory.enter({ apiVersion, kind }, signal)
   const { connection, namespace } = scope
   const described = wantedObject(scope, resource, served.namespaced)
-  const claims = kind === 'PersistentVolumeClaim' ? await sizedClaims(scope, { object: described, signal }) : []
+  const claims = await sizedClaims(scope, { object: described, signal })
   const path = objectPath(served, namespace, name)
   const hasClaims = (described['spec'] as LiveStatefulSet['spec'])?.volumeClaimTemplates !== undefined
   const mayBeStopped = kind === 'StatefulSet' || kind === 'Deployment' || kind === 'CronJob'
@@ -84,7 +84,7 @@ export async function applyResource(
   const workload = { id: resource.id, signal }
   const former = present ? undefined : await formerReplicas(scope, workload, described)
   const scaled = await new Autoscalers(scope, signal).withoutScaledReplicas(resource, described, present, former)
-  const sized = withClaimsLike(present, withKeptSize(scaled, claims))
+  const sized = withClaimsLike(present, withKeptSize(scaled, claims, present))
   const restored = withoutLeftovers(before, sized)
   const held = isHeld ? withHold(restored, resource.digest, before) : restored
   const adopted = adopts && before ? withFormerState(held, before) : held

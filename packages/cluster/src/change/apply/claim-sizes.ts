@@ -38,8 +38,7 @@ export async function sizedClaims(
     return claim === undefined || wanted === undefined ? [] : [{ claim, wanted }]
   }
   if (kind !== 'StatefulSet') return []
-  const templates =
-    (object['spec'] as { readonly volumeClaimTemplates?: readonly ClaimSpec[] }).volumeClaimTemplates ?? []
+  const templates = templatesOf(object)
   if (templates.length === 0) return []
   // The claims of an adopted StatefulSet have no label of ours.
   return (await listObjects<LiveClaim>({ connection, path, signal })).flatMap((claim) => {
@@ -72,12 +71,30 @@ export function lackingBytes({ claim, wanted }: SizedClaim): number {
   return quantityOf(wanted) - quantityOf(sizeOf(claim as ClaimSpec) ?? '0')
 }
 
-/** Keeps the size of a claim that is larger than wanted: volumes cannot shrink. */
-export function withKeptSize(object: WantedObject, claims: readonly SizedClaim[]): WantedObject {
-  const [only] = claims
-  if (object.kind !== 'PersistentVolumeClaim' || only === undefined || lackingBytes(only) >= 0) return object
+/** Keeps the size of a claim that is larger than wanted, and of the template that it was made from: volumes cannot shrink. */
+export function withKeptSize(object: WantedObject, claims: readonly SizedClaim[], live?: object): WantedObject {
+  const larger = claims.filter((claim) => lackingBytes(claim) < 0).map(({ claim }) => claim)
   const spec = object['spec'] as Readonly<Record<string, unknown>>
-  return { ...object, spec: { ...spec, resources: only.claim.spec?.resources } }
+  if (larger[0] === undefined) return object
+  if (object.kind === 'PersistentVolumeClaim')
+    return { ...object, spec: { ...spec, resources: larger[0].spec?.resources } }
+  const wanted = templatesOf(object)
+  const kept = wanted.map((template) => {
+    const name = template.metadata?.name
+    const present = templatesOf(live).find(({ metadata }) => metadata?.name === name)
+    const hasGrown = larger.some((claim) => isMadeFrom(claim, `${name}-${object.metadata.name}-`))
+    if (!hasGrown || !present || quantityOf(sizeOf(present) ?? '0') <= quantityOf(sizeOf(template) ?? '0'))
+      return template
+    return { ...template, spec: { ...template.spec, resources: present.spec?.resources } }
+  })
+  return kept.every((template, index) => template === wanted[index])
+    ? object
+    : { ...object, spec: { ...spec, volumeClaimTemplates: kept } }
+}
+
+function templatesOf(set: object | undefined): readonly ClaimSpec[] {
+  const { spec } = (set ?? {}) as { readonly spec?: { readonly volumeClaimTemplates?: readonly ClaimSpec[] } }
+  return spec?.volumeClaimTemplates ?? []
 }
 
 function sizeOf({ spec }: ClaimSpec): string | undefined {

@@ -47,19 +47,20 @@ export async function objectDifference(scope: NamespaceScope, asked: DifferenceO
   const options = { ...asked, object: forDryRun(asked.live, withClaimsLike(asked.live, restored)) }
   const { id, holder, live } = options
   const claims = await sizedClaims(scope, options)
-  const object = withKeptSize(options.object, claims)
+  const object = withKeptSize(options.object, claims, live)
   const volumes = claims.some((claim) => lackingBytes(claim) > 0) ? 'grow' : 'same'
   const undescribed = options.isGuest && holder.kind === 'others' ? undescribedFields(live, object) : undefined
   const leftovers = live && restored !== asked.object ? leftoverFields(live, asked.object) : undefined
   const dropped = options.dropped?.length ? options.dropped.map(ownerOfField) : undefined
   const plain = { ...noDifference, id, holder, volumes, undescribed, leftovers, dropped } as const
+  const sized = options.object === object ? plain : ({ ...plain, volumes: 'larger' } as const)
   try {
     const { applied, ...tried } = await tryChange(scope, { ...options, object })
     const states = comparableStates(live, applied, object)
-    return { ...plain, ...states, ...tried, volumes: options.object === object ? plain.volumes : 'larger' }
+    return { ...sized, ...states, ...tried }
   } catch (error) {
     if (!isImmutable(error)) throw error
-    return fixedDifference(scope, { ...options, object, plain, claims, error })
+    return fixedDifference(scope, { ...options, object, plain: sized, claims, error })
   }
 }
 

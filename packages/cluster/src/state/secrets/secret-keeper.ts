@@ -1,6 +1,7 @@
 import { createHash, scrypt } from 'node:crypto'
 import { promisify } from 'node:util'
 import { CodedError } from '@windlass/errors/coded-error'
+import { secretNamesOf } from '@windlass/target/object-traits'
 import { ignoreDamage } from '@windlass/target/record-definition'
 import type { RecordStore } from '@windlass/target/record-store'
 import type { FoundSecretKey, SecretQuery } from '@windlass/target/release-queries'
@@ -76,6 +77,35 @@ export class SecretKeeper {
       }),
     )
     return withNamedSecrets(rendered, names)
+  }
+
+  /**
+   * Returns an earlier Secret with the values of a later one. Keys that only the earlier one has keep their values. Throws
+   * `CLUSTER_SECRET_GONE`.
+   */
+  async withValuesOf(later: Resource, earlier: Resource, signal: AbortSignal): Promise<Resource> {
+    const [old, next] = [parseNamedSecret(earlier.body), parseNamedSecret(later.body)]
+    if (old === undefined || next === undefined || old.name === next.name) return earlier
+    const [keys = [], laterKeys = []] = [secretNamesOf(earlier.body), secretNamesOf(later.body)]
+    const [before, after] = await Promise.all([this.#read(old.name, signal), this.#read(next.name, signal)])
+    if (before === undefined || after === undefined) {
+      if (after !== undefined && keys.every((key) => laterKeys.includes(key))) return later
+      throw gone(before ? next.name : old.name)
+    }
+    const shared = Object.entries(after).filter(([key]) => keys.includes(key) && laterKeys.includes(key))
+    const data = { ...before, ...Object.fromEntries(shared) }
+    const name = `${old.baseName}-${await secretDigest(`${this.#scope.namespace}/${old.baseName}`, data)}`
+    if (name === old.name) return earlier
+    const id = resourceIdOf({ apiVersion: 'v1', kind: 'Secret', name })
+    const body = withName(earlier.body, id)
+    const resource = { ...earlier, id, body, digest: digestOf(earlier, id, new Set()) }
+    this.#resolved.set(name, { secret: { resource, name: old.baseName, origins: {}, literals: {} }, data })
+    return resource
+  }
+
+  async #read(name: string, signal: AbortSignal): Promise<SecretData | undefined> {
+    const data = (await readSecret(this.#scope, name, signal))?.data
+    return data && Object.fromEntries(Object.entries(data).map(([key, value]) => [key, Buffer.from(value, 'base64')]))
   }
 
   /** The current or future data of a Secret, if its values were resolved here. */

@@ -13,6 +13,7 @@ import {
   readUsableReleases,
   unfinishedReleases,
 } from '../../records/history.ts'
+import { withPresentOthers } from '../../records/present-release.ts'
 import type { Release } from '../../records/release.ts'
 import { findEmptyStarts } from '../../safety/data/empty-starts.ts'
 import { readSituation } from '../../safety/read-situation.ts'
@@ -39,18 +40,24 @@ export async function gatherFacts(
   const { target, clock, signal } = context
   const { rendered, description, intent } = wanted
   const { keepsOutputs = false, revertedJobs = [], timeoutMs, dueUpgrade } = options
-  const history = await readUsableReleases({ records: target.records, signal })
-  const { releases } = history
-  const running = expectedRelease(releases)
-  const unfinished = unfinishedReleases(releases)
-  const previous = [running ?? [], unfinished].flat().flatMap((release) => release.rendered.resources)
+  const stored = await readUsableReleases({ records: target.records, signal })
+  const unfinished = unfinishedReleases(stored.releases)
+  const previous = [expectedRelease(stored.releases) ?? [], unfinished]
+    .flat()
+    .flatMap((release) => release.rendered.resources)
   const seen = options.resumes
     ? await settledObservation(context, rendered.resources)
     : await target.observe({ wanted: rendered.resources, previous, signal })
   const recovery = await recoverRelease(
     { ...context, environment: wanted.environment },
-    { history, observation: seen, rendered, intent },
+    { history: stored, observation: seen, rendered, intent },
   )
+  // A machine on which nothing runs needs the whole plan.
+  const only = seen.isAllStopped ? undefined : wanted.only
+  const mixed = only && withPresentOthers(stored.releases, seen, only)
+  const releases = mixed ?? stored.releases
+  const history = { ...stored, releases }
+  const running = expectedRelease(releases)
   // Under `up --watch`, treat an unresponsive program as a bug in the last edit, not as a migration.
   const ignoresMigrations = context.observe?.cutShort !== undefined
   const asSeen = await readSituation(context, { wanted, releases, observation: seen, ignoresMigrations })
@@ -96,6 +103,8 @@ export async function gatherFacts(
     options,
     facts,
     history,
+    only,
+    isMixed: mixed !== undefined,
     running,
     unfinished,
     recovery,

@@ -34,6 +34,7 @@ export async function planFromState(gathered: GatheredFacts): Promise<ReleaseDra
     mayRunInPart: (rest) => restoresOthers(rest) || startsOthers(rest, facts.observation),
     facts,
     history,
+    isMixed: gathered.isMixed,
     recovered: recovery?.release,
     backupPlan,
   }
@@ -75,8 +76,7 @@ function planOperations(gathered: GatheredFacts): Plan {
       gates: options.until === 'applied' ? 'none' : unfinished.length > 0 || isBegun ? 'all' : 'changed',
       consents: intent.kind === 'rollback' ? new Set([...consents, 'stalled-network']) : consents,
       recreate: options.recreate ?? false,
-      // An unfinished release and a machine on which nothing runs need the whole plan.
-      only: unfinished.length > 0 || observation.isAllStopped ? undefined : wanted.only,
+      only: gathered.only,
       owned: consents.has('conflicts') ? 'take' : 'refuse',
     },
   })

@@ -68,8 +68,9 @@ async function recordDetails(
   { releases, details }: Pick<StartedRelease, 'releases' | 'details'>,
 ): Promise<void> {
   const { intent } = release
-  let origin = intent.kind === 'set' ? latestRelease(releases) : undefined
-  if (intent.kind === 'rollback') origin = (await readRelease({ ...stored, number: intent.to })).release
+  let origin = intent.kind === 'set' || intent.kind === 'rollback' ? latestRelease(releases) : undefined
+  if (intent.kind === 'rollback' && intent.kept === undefined)
+    origin = (await readRelease({ ...stored, number: intent.to })).release
   const commit = origin ? (await readReleaseDetails(stored))(origin).commit : details?.commit
   await writeReleaseDetails(stored, release, { ...details, commit, windlass: { version, commit: builtCommit } })
 }

@@ -135,6 +135,8 @@ export interface ReleaseDraft extends Draft<Plan> {
   /** What the safety rules and the precautions may know. */
   readonly facts: Omit<ReleaseFacts, 'plan'>
   readonly history: UsableHistory
+  /** Whether the last good release of `history` differs from its record, because other components have changed since. */
+  readonly isMixed: boolean
   /** The running state as a release, if the history does not describe it. */
   readonly recovered: Release | undefined
   readonly backupPlan: BackupPlan | undefined
@@ -166,7 +168,7 @@ export interface Fallback {
 export interface WantedRelease {
   /** Whether it comes from a checkout that has the commit of the running release. */
   readonly followsRunning?: boolean | undefined
-  /** Besides these components, the release touches only those whose resources it changes. */
+  /** Besides the resources of these components, the release touches only those that it changes. */
   readonly only?: readonly string[] | undefined
   readonly rendered: Rendered
   /**

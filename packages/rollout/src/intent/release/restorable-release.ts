@@ -5,6 +5,7 @@ import { stackSchema } from '@windlass/stack/stack'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered, Workload } from '@windlass/target/resource'
 import { withPossibleNeeds } from '../../plan/release/resource-order.ts'
+import { withComponentsOf } from '../../records/present-release.ts'
 import type { KeptChain, Release } from '../../records/release.ts'
 import type { RolloutEvent } from '../../run/rollout-event.ts'
 import { rolloutBlocks } from '../../safety/release/upgrade-guard.ts'
@@ -60,7 +61,8 @@ export async function restorableRelease(options: {
     const { kept, description } = keepReachedRules(earlier, next.description, reach)
     if (kept.length === 0) continue
     const names = kept.map(({ component }) => component)
-    const rendered = withComponentsOf(next.rendered, from, names)
+    const { resources, workloads } = withComponentsOf(next.rendered, from, names)
+    const rendered = { resources: withPossibleNeeds(resources), workloads }
     restorable = {
       release: { ...restorable.release, description, rendered },
       kept: [
@@ -110,18 +112,6 @@ function reachOf(
   const answering = answeringNodes(chain.facts).map((node) => node.status.height)
   const heads = [...answering, seenHeight(events, workload)].filter((height) => height !== undefined)
   return heads.length > 0 ? Math.max(...heads) + rolloutBlocks(workload, chain.spec) : undefined
-}
-
-/** `base`, with the components in `names` as they are in `other`. */
-function withComponentsOf(other: Rendered, base: Rendered, names: readonly string[]): Rendered {
-  const mixed = <T extends { readonly component: string }>(own: readonly T[], others: readonly T[]): T[] => [
-    ...own.filter(({ component }) => !names.includes(component)),
-    ...others.filter(({ component }) => names.includes(component)),
-  ]
-  return {
-    resources: withPossibleNeeds(mixed(base.resources, other.resources)),
-    workloads: mixed(base.workloads, other.workloads),
-  }
 }
 
 /**

@@ -44,7 +44,8 @@ export async function recordRelease(
   const before = draft.situation.observation
   await forgetRestoredJobs(locked, plan.rendered, releases)
   const known = { releases, observation: before, plan, recovered }
-  const fallback = stoppedFallback(known, options.continues) ?? fallbackRelease(known)
+  const found = stoppedFallback(known, options.continues) ?? fallbackRelease(known)
+  const fallback = found && draft.isMixed ? { ...found, isMixed: true } : found
   const earlier = await readEarlierFacts(locked, releases, fallback?.release)
   const context = { ...held, environment }
   const release = await startRelease(context, {

@@ -450,7 +450,7 @@ test('a rollback says which secrets it puts back', () => {
   const warningsOf = (intent: ReleasePurpose, before = previous) =>
     planRelease({ rendered, observation, intent, earlier: { previous: before } }).warnings
   expect(warningsOf({ kind: 'rollback', to: 1 })).toEqual([
-    'web gets the secrets of release 1 again: api-key. Values that were revoked since do not work.',
+    'web gets the secrets of release 1 again: api-key. The newer values are not in effect.',
   ])
   expect(warningsOf({ kind: 'rollback', to: 1 }, rendered)).toEqual([])
   expect(warningsOf({ kind: 'deploy' })).toEqual([])

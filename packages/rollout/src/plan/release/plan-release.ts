@@ -121,14 +121,12 @@ function withCanaries(
 function leftAlone(context: PlanContext): readonly Resource[] {
   const { only, previous, rendered } = context
   if (only === undefined || previous === undefined) return []
-  const changed = rendered.resources
-    .filter(
-      ({ id, digest }) =>
-        context.rerunJobs.includes(id) || !previous.resources.some((one) => one.id === id && one.digest === digest),
-    )
-    .map(({ component }) => component)
+  const isChanged = ({ id, digest }: Resource) =>
+    context.rerunJobs.includes(id) ||
+    context.stuckServices.includes(id) ||
+    !previous.resources.some((one) => one.id === id && one.digest === digest)
   return rendered.resources.filter((resource) => {
-    if (only.includes(resource.component) || changed.includes(resource.component)) return false
+    if (only.includes(resource.component) || isChanged(resource)) return false
     const workload = rendered.workloads.find((one) => one.resource === resource.id)
     const trial = { ...context, warnings: [], obstacles: [] }
     return planResource({ context: trial, resource, workload, after: [] }).operations.some(

@@ -4,10 +4,10 @@ import { isKind, nameInId, withoutContentHash } from '@windlass/target/resource-
 import type { AnyOperation } from '../action-operation.ts'
 import { changedKeys, changesValues } from '../changed-settings.ts'
 
-const revokedValuesNote = 'Values that were revoked since do not work.'
+const newerValuesNote = 'The newer values are not in effect.'
 
 /** Lists the Secrets of own components whose values differ from those in `previous`. They are named after their content. */
-export function returningSecrets(rendered: Rendered, previous: Rendered | undefined): readonly Resource[] {
+function returningSecrets(rendered: Rendered, previous: Rendered | undefined): readonly Resource[] {
   const present = new Map(previous?.resources.map(({ id }) => [withoutContentHash(id), id]))
   return rendered.resources.filter(
     ({ id, body }) => isSecretObject(body) && (present.get(withoutContentHash(id)) ?? id) !== id,
@@ -22,7 +22,7 @@ export function returningSecretWarnings(
 ): readonly string[] {
   return returningSecrets(rendered, previous).map(({ component, body }) => {
     const keys = secretNamesOf(body)?.join(', ') ?? 'all of them'
-    return `${component} gets the secrets of release ${release} again: ${keys}. ${revokedValuesNote}`
+    return `${component} gets the secrets of release ${release} again: ${keys}. ${newerValuesNote}`
   })
 }
 
@@ -36,6 +36,6 @@ export function changesSecretValues(operation: AnyOperation): boolean {
 export function revertedKeyWarnings(operations: readonly AnyOperation[], release: number): readonly string[] {
   return operations.filter(changesSecretValues).map((one) => {
     const keys = changedKeys(one)?.join(', ') ?? 'all of them'
-    return `Secret ${nameInId(one.resource)} gets the values of release ${release} again: ${keys}. ${revokedValuesNote}`
+    return `Secret ${nameInId(one.resource)} gets the values of release ${release} again: ${keys}. ${newerValuesNote}`
   })
 }

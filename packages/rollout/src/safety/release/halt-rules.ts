@@ -26,6 +26,8 @@ import type { ReleaseRule, StackRule } from './release-facts.ts'
 export function haltAfter(
   number: number,
   releases: readonly (Pick<Release, 'number' | 'rendered'> & Partial<Release>)[],
+  /** The components that stay as they are. */
+  kept: readonly string[] = [],
 ) {
   const { intent } = releases.find((release) => release.number === number) ?? {}
   // A release may have dropped `upgrade` after the height. One that a rollback has made has the program of its destination.
@@ -37,7 +39,7 @@ export function haltAfter(
       rendered.workloads.flatMap(({ component }) => {
         const height = haltHeightIn(rendered, component)
         const isNew = height !== undefined && passed.every((one) => height !== haltHeightIn(one.rendered, component))
-        return isNew ? [{ component, height, release }] : []
+        return isNew && !kept.includes(component) ? [{ component, height, release }] : []
       }),
     )
   return halts[0]
@@ -49,7 +51,7 @@ export const haltsAreFinal: ReleaseRule = {
   async riskOf({ plan: { intent }, releases: known, changeContext: { target, signal } }) {
     if (intent.kind !== 'rollback') return undefined
     const { releases } = await readHistory({ records: target.records, signal, known })
-    const passed = haltAfter(intent.to, releases)
+    const passed = haltAfter(intent.to, releases, intent.kept)
     return (
       passed &&
       haltRefusal(

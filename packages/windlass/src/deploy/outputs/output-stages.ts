@@ -4,6 +4,7 @@ import { parseOutputs, writtenOutputs } from '@windlass/interfaces/job-outputs'
 import { expectedRelease, latestRelease, readHistory, readIntactReleases } from '@windlass/rollout/history'
 import { readJobRuns, runsJob } from '@windlass/rollout/job-runs'
 import type { OutputReplacement, Plan } from '@windlass/rollout/plan'
+import { readPresentRelease } from '@windlass/rollout/present-release'
 import { refuseMissingPrograms } from '@windlass/rollout/program-rule'
 import type { Release } from '@windlass/rollout/release'
 import type { DeployResult } from '@windlass/rollout/release-context'
@@ -175,10 +176,10 @@ export class OutputStages {
   }
 
   async #runningStack(): Promise<Stack | undefined> {
-    const { target, context } = this.#options
-    const release = expectedRelease(
-      await readIntactReleases({ records: target.records, signal: context.interruption.drain }),
-    )
+    const { target, context, only } = this.#options
+    const signal = context.interruption.drain
+    const present = only && (await readPresentRelease({ target, signal }, only))
+    const release = present ?? expectedRelease(await readIntactReleases({ records: target.records, signal }))
     return release?.description ? parseStack(release.description) : undefined
   }
 }

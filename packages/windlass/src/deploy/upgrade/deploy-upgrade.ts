@@ -228,7 +228,13 @@ async function prepareUpgrade(options: DeployOptions, base: Release, upgrades: U
   await requireCapableWatcher({ target, clock, signal }, watcherIn(stack) ?? '', target.place !== undefined)
   // The watcher accepts no risk, so the plan must pass without any.
   const planning = { file: flags.file, env: flags.env, backup: flags.backup ?? true, component: names, dryRun: true }
-  const { plan } = await deployStack({ ...options, stack, intent: { kind: 'deploy' }, flags: planning })
+  const { plan } = await deployStack({
+    ...options,
+    stack,
+    intent: { kind: 'deploy' },
+    flags: planning,
+    only: undefined,
+  })
   refuseObstacles(plan)
   refuseOtherChanges(plan, names)
   const rendered = partOf(plan.rendered, names)
@@ -255,6 +261,6 @@ async function prepareUpgrade(options: DeployOptions, base: Release, upgrades: U
       },
     )
   }
-  await withLock({ ...procedure, task })
+  await (options.hold ? task(options.hold.lost) : withLock({ ...procedure, task }))
   return [...plan.warnings, ...unfetched]
 }

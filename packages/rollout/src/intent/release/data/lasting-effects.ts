@@ -4,6 +4,7 @@ import { currentNameOf } from '@windlass/stack/former-name'
 import { objectName } from '@windlass/target/resource-id'
 import type { Evidence } from '../../../findings/collect-evidence.ts'
 import { changedData } from '../../../plan/data/changed-data.ts'
+import { withNeeded } from '../../../records/component-state.ts'
 import { backupNote, backupsFor, newerDataNote, type SuitedBackup } from '../../../records/release-backups.ts'
 import type { LastingEffect } from '../../../records/verdict-schema.ts'
 import { otherDatabase } from '../../../verdict/early-checks/data-continuity.ts'
@@ -25,8 +26,11 @@ export async function effectsOfFailure(
 
 /** Lists the effects of the releases that a rollback to the one numbered `to` leaves behind. */
 export async function effectsOfLaterReleases(run: ReleaseRun, to: number): Promise<readonly LastingEffect[]> {
-  const backups = await backupsOf(run, to)
-  const migrators = await migratorsSince(run, to).catch(mayFail({ fallback: [] }))
+  const used = run.plan.only && withNeeded(run.release, run.plan.only)
+  const isUsed = (component: string) => used?.has(component) ?? true
+  const backups = (await backupsOf(run, to)).filter(({ component }) => isUsed(component))
+  const all = await migratorsSince(run, to).catch(mayFail({ fallback: [] }))
+  const migrators = all.filter(({ resource, others }) => [resource.component, ...others].some(isUsed))
   if (!run.followsRestore) return [...migrationsOf(migrators), ...backups.map(newerData)]
   const isRestored = (name: string) => backups.some(({ component }) => component === name)
   return migrationsOf(migrators.filter(({ others }) => !others.every(isRestored)))

@@ -50,14 +50,16 @@ export async function migratorsSince(
   to: number,
 ): Promise<readonly MigratorRun[]> {
   const { releases } = await readHistory({ ...locked, known })
+  // A rollback of single components keeps the later jobs.
+  const destination = releases.find(({ number }) => number === to) ?? release
   const suspects = releases.filter(
-    (one) => one.number > to && one.number < release.number && changedMigrators(one, release).length > 0,
+    (one) => one.number > to && one.number < release.number && changedMigrators(one, destination).length > 0,
   )
   const found = suspects.map(async (later) => {
     const { journal, evidence } = await readRelease({ ...locked, number: later.number })
     return migratorsRunBy(
       later,
-      release,
+      destination,
       journal.flatMap(({ stage, operation }) => (stage === 'release' ? operation : [])),
     )
       .filter(({ kind, resource }) => kind !== 'job' || effectiveDeclaration(resource, later, current) !== false)

@@ -1,0 +1,157 @@
+import { CodedError } from '@windlass/errors/coded-error'
+import { componentsAsStored, storedStack } from '@windlass/stack/stored-stack'
+import type { DescribedRelease } from '@windlass/target/holders-of'
+import { givenNameOf } from '@windlass/target/object-traits'
+import type { Observation } from '@windlass/target/observation'
+import type { Rendered, Resource } from '@windlass/target/resource'
+import { objectBody } from '@windlass/target/resource-body'
+import { withPossibleNeeds } from '../plan/release/resource-order.ts'
+import type { TargetAccess } from '../store/target-context.ts'
+import { componentNames, partsOf, resourcesOf } from './component-state.ts'
+import { appliedRelease, currentRelease, readRecentReleases, unfinishedReleases } from './history.ts'
+import type { Release } from './release.ts'
+
+/** Reads {@link presentRelease}. Throws `ROLLOUT_RECORD_INVALID` if a recent record is damaged. */
+export async function readPresentRelease(
+  { target, signal }: TargetAccess,
+  named: readonly string[],
+): Promise<Release | undefined> {
+  const releases = await readRecentReleases({ records: target.records, signal })
+  const isSettled = unfinishedReleases(releases).length === 0
+  const observation = isSettled ? { resources: [] } : await target.observe({ isQuick: true, signal })
+  const present = presentRelease(releases, observation)
+  if (present) refuseOpenCanary(releases, observation, partsOf(present, named))
+  return present
+}
+
+/**
+ * Returns the release that runs, with all that unfinished ones have applied since. A change of single components starts from
+ * it. Returns `undefined` unless a release has completed and was not removed. Pure.
+ */
+export function presentRelease(
+  releases: readonly Release[],
+  { resources: observed }: Pick<Observation, 'resources'>,
+): Release | undefined {
+  const base = appliedRelease(releases) ?? currentRelease(releases)
+  const later = unfinishedReleases(releases).filter(({ number }) => number > (base?.number ?? 0))
+  if (base === undefined || base.description === null || later.length === 0) return base
+  const isApplied = ({ id, digest }: Resource) => observed.some((one) => one.id === id && one.digest === digest)
+  const step = (present: Release, next: Release) => ({ ...present, ...withApplied(present, next, isApplied) })
+  return later.toReversed().reduce(step, base)
+}
+
+/** Adds to a state what an unfinished release has applied. A component has that release's settings once its pods have them. */
+function withApplied(
+  present: DescribedRelease,
+  next: DescribedRelease,
+  isApplied: (resource: Resource) => boolean,
+): DescribedRelease {
+  const isKnown = ({ id, digest }: Resource) =>
+    present.rendered.resources.some((one) => one.id === id && one.digest === digest)
+  const applied = next.rendered.resources.filter((resource) => isApplied(resource) && !isKnown(resource))
+  const components: Record<string, unknown> = { ...componentsAsStored(present.description) }
+  const moved: string[] = []
+  for (const [name, component] of Object.entries(componentsAsStored(next.description))) {
+    const own = resourcesOf(next, name)
+    const workloads = own.filter(({ id }) => next.rendered.workloads.some(({ resource }) => resource === id))
+    const deciding = component.objects || workloads.length === 0 ? own : workloads
+    if (!deciding.some((resource) => applied.includes(resource))) continue
+    const pending = own.filter((resource) => !isApplied(resource))
+    const earlier = componentsAsStored(present.description)[name]?.objects ?? []
+    const objects = component.objects?.flatMap((object) =>
+      pending.some((resource) => isMadeFrom(resource, object)) ? earlier.filter(isSameObject(object)) : object,
+    )
+    components[name] = objects ? { ...component, objects } : component
+    if (objects === undefined) moved.push(name)
+  }
+  const isReplaced = (id: string) => applied.some((one) => one.id === id)
+  const rendered: Rendered = {
+    // The newer of two Jobs or Secrets of a component comes first.
+    resources: withPossibleNeeds([...applied, ...present.rendered.resources.filter(({ id }) => !isReplaced(id))]),
+    workloads: [
+      ...present.rendered.workloads.filter(
+        ({ resource, component }) => !isReplaced(resource) && !moved.includes(component),
+      ),
+      ...next.rendered.workloads.filter(({ resource }) => isReplaced(resource)),
+    ],
+  }
+  return { description: { ...storedStack(present.description), components }, rendered }
+}
+
+function isMadeFrom(resource: Resource, object: unknown): boolean {
+  const { kind, metadata } = objectBody(object)
+  return objectBody(resource.body).kind === kind && givenNameOf(resource) === metadata?.name
+}
+
+function isSameObject(object: unknown): (other: unknown) => boolean {
+  const { kind, metadata } = objectBody(object)
+  return (other) => objectBody(other).kind === kind && objectBody(other).metadata?.name === metadata?.name
+}
+
+/** No release can describe a component between two steps of its canary. */
+function refuseOpenCanary(
+  releases: readonly Release[],
+  { resources }: Pick<Observation, 'resources'>,
+  named: readonly string[],
+): void {
+  const open = unfinishedReleases(releases)
+    .flatMap(({ rendered }) => rendered.workloads)
+    .find(({ component, trial }) => !named.includes(component) && resources.some(({ id }) => id === trial?.resource))
+  if (open === undefined) return
+  const { component } = open
+  throw new CodedError('ROLLOUT_OPEN_CANARY', `An unfinished release has left two versions of ${component} running.`, {
+    hint: `First run \`windlass rollback --component ${component}\`, or deploy that component again.`,
+    details: { component },
+  })
+}
+
+/** Returns `base`, with the components in `names` as they are in `other`. */
+export function withComponentsOf(other: Rendered, base: Rendered, names: readonly string[]): Rendered {
+  const mixed = <T extends { readonly component: string }>(own: readonly T[], others: readonly T[]): T[] => [
+    ...own.filter(({ component }) => !names.includes(component)),
+    ...others.filter(({ component }) => names.includes(component)),
+  ]
+  return {
+    resources: mixed(base.resources, other.resources),
+    workloads: mixed(base.workloads, other.workloads),
+  }
+}
+
+/** Returns a description with these components as they are in `other`. One that `other` lacks is left out. */
+export function withSettingsOf(other: unknown, description: unknown, names: readonly string[]): unknown {
+  const mixed = (field: 'components' | 'localPods' | 'outputs') => {
+    const entriesOf = (stack: unknown) =>
+      Object.entries((field === 'components' ? componentsAsStored(stack) : storedStack(stack)[field]) ?? {})
+    const entries = [
+      ...entriesOf(description).filter(([name]) => !names.includes(name)),
+      ...entriesOf(other).filter(([name]) => names.includes(name)),
+    ]
+    return entries.length > 0 || field === 'components' ? Object.fromEntries(entries) : undefined
+  }
+  return {
+    ...storedStack(description),
+    components: mixed('components'),
+    localPods: mixed('localPods'),
+    outputs: mixed('outputs'),
+  }
+}
+
+/**
+ * Returns the recent history as a change of single components sees it: in the last good release, the other components are as
+ * they run now. So the change neither answers for what an unfinished release has done to them, nor undoes that if it fails.
+ * Returns `undefined` if there is no such difference. Pure.
+ */
+export function withPresentOthers(
+  releases: readonly Release[],
+  observation: Pick<Observation, 'resources'>,
+  named: readonly string[],
+): Release[] | undefined {
+  const present = presentRelease(releases, observation)
+  const base = releases.find(({ number }) => number === present?.number)
+  if (present === undefined || base === undefined || present === base) return undefined
+  const own = componentNames(base, present).filter((name) => named.includes(name))
+  const { resources, workloads } = withComponentsOf(base.rendered, present.rendered, named)
+  const rendered = { resources: withPossibleNeeds(resources), workloads }
+  const description = withSettingsOf(base.description, present.description, own)
+  return releases.map((release) => (release === base ? { ...base, description, rendered } : release))
+}

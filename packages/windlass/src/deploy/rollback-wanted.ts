@@ -1,0 +1,83 @@
+import { CodedError, isCodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
+import { componentNames } from '@windlass/rollout/component-state'
+import { readHistory } from '@windlass/rollout/history'
+import { presentRelease, readPresentRelease } from '@windlass/rollout/present-release'
+import type { Release } from '@windlass/rollout/release'
+import type { WantedRelease } from '@windlass/rollout/release-context'
+import { type RollbackChoice, skippedReleases } from '@windlass/rollout/rollback-destination'
+import { type RollbackState, rollbackState } from '@windlass/rollout/rollback-state'
+import { migratedVerdict, readVerdicts } from '@windlass/rollout/verdicts'
+import { parseStack } from '@windlass/stack/stack'
+import { refuseUnknownComponents, withComponents } from '@windlass/stack/with-components'
+import type { OpenedTarget } from '../target/opened-target.ts'
+import { withAdoptedSecretsKept } from './kept-secrets.ts'
+import { renderDescription } from './render-description.ts'
+
+interface ChoiceFlags {
+  readonly emergency: boolean
+  readonly keepSecrets?: boolean | undefined
+  readonly component?: readonly string[] | undefined
+}
+
+/** Reads all that the destination of a rollback depends on. */
+export async function readRollbackChoice(flags: ChoiceFlags, target: OpenedTarget, signal: AbortSignal) {
+  const { component: only, keepSecrets: keepsSecrets, emergency: isEmergency } = flags
+  const stored = { records: target.records, signal }
+  const { releases, damaged } = await readHistory(stored)
+  const verdictOf = await readVerdicts(stored).catch(mayFail({ fallback: migratedVerdict }))
+  const choice = { releases, damaged, isEmergency, keepsSecrets, verdictOf }
+  if (only === undefined)
+    return { ...choice, present: keepsSecrets ? presentRelease(releases, await target.observe({ signal })) : undefined }
+  const present = await readPresentRelease({ target, signal }, only)
+  if (!present?.description)
+    throw new CodedError('ROLLOUT_NO_DESTINATION', 'No known release runs, so there are no other components to keep.', {
+      hint: 'Roll back without --component.',
+    })
+  refuseUnknownComponents(only, parseStack(present.description), componentNames(...releases))
+  return { ...choice, only, present }
+}
+
+/** Returns what a rollback is to run. Its warnings say what does not go back. */
+export async function wantedByRollback(
+  choice: RollbackChoice,
+  destination: Release,
+  { target, signal }: { readonly target: OpenedTarget; readonly signal: AbortSignal },
+): Promise<WantedRelease> {
+  const state = await rollbackState(choice, destination, {
+    render: renderDescription,
+    isValid,
+    withSecretsOf: (later, earlier) => target.withSecretsOf(later, earlier, signal),
+  })
+  const { wanted } = state
+  const adopted = choice.keepsSecrets ? await withAdoptedSecretsKept(wanted, { ...choice, target }, signal) : undefined
+  const skipped = choice.number === undefined ? skippedReleases(choice, destination) : []
+  return { ...wanted, ...adopted, warnings: [...skipped, ...stayingNotes(state, destination.number, skipped)] }
+}
+
+function isValid(description: unknown): boolean {
+  try {
+    const stack = parseStack(description)
+    withComponents({ stack, components: stack.components })
+    return true
+  } catch (error) {
+    if (isCodedError(error)) return false
+    throw error
+  }
+}
+
+/** Names the sizes and secrets that differ from those of the destination, unless a skipped release explains them. */
+function stayingNotes({ staying }: RollbackState, number: number, skipped: readonly string[]): readonly string[] {
+  const isExplained = (words: string) => skipped.some((note) => note.includes(words))
+  return staying.flatMap(({ component, sizes, hasOtherSecrets }) => [
+    ...sizes
+      .filter(({ setting }) => setting === 'replicas' && !isExplained(`scale ${component} `))
+      .map(
+        ({ from, to }) =>
+          `${component} stays at ${to} replicas. \`windlass scale ${component} ${from}\` returns to those of release ${number}.`,
+      ),
+    ...(hasOtherSecrets && !isExplained(`--component ${component} `)
+      ? [`${component} keeps its present secrets. With --keep-secrets=false, it gets those of release ${number}.`]
+      : []),
+  ])
+}
