@@ -212,7 +212,7 @@ test('a0c2db26: builds, secrets, a lost setup, waiting matches and a dump surviv
   expect(await ask(8090)).toContain('third-word')
   expect(await project.run('rollback', '2', '--yes')).toMatchObject({ exitCode: 1 })
   await project.done('rollback', '7', '--yes')
-  expect(await ask(8090)).toBe('hello 6, build 185035649, ticket 642482387, first-word, photo')
+  expect(await ask(8090)).toBe('hello 6, build 185035649, ticket 642482387, third-word, photo')
 })
 
 test('bf53fb6e: stops, open checks, an incident and builds outside the home survive a power cut and a move', async () => {

@@ -12,7 +12,7 @@ import { type ReleaseSnapshot, takeSnapshot } from '../findings/snapshot.ts'
 import { memoryKillNotes } from '../findings/subjects/crash-findings.ts'
 import { type DetectorPlace, detectorFindings, readDetectors } from '../findings/subjects/detector-findings.ts'
 import { type Edge, edgeFindings } from '../findings/subjects/network-findings.ts'
-import { brokenOffRelease, readUsableReleases } from '../records/history.ts'
+import { brokenOffRelease, readHistory } from '../records/history.ts'
 import { rollbackDestination } from '../records/rollback-destination.ts'
 import { logIn, readMaskedLogs } from '../run/replica-log.ts'
 import { type Command, commandOf, commandText } from '../store/command.ts'
@@ -104,7 +104,7 @@ export async function diagnoseRelease(options: DiagnoseOptions): Promise<Release
 /** Rehearses a rollback as a verdict does, and returns its command with the consents that it needs; none if it would be refused. */
 async function checkedRollback({ target, clock, signal, withinMs }: DiagnoseOptions): Promise<readonly Command[]> {
   const task = async (limited: AbortSignal) => {
-    const history = await readUsableReleases({ records: target.records, signal: limited, good: 2, skipsBroken: true })
+    const history = await readHistory({ records: target.records, signal: limited })
     const intent = releaseIntent(returnTo(rollbackDestination(history)), { command: commandOf('rollback') })
     const changeContext = { target, clock, signal: limited, emit: () => undefined, holder: 'diagnose' }
     return checkedAdvice(changeContext, [repetition(intent, 'go back')])

@@ -110,6 +110,18 @@ test('a component returns to its own previous version, however many releases oth
   expect((await stack.simulation.releases()).at(-1)?.intent).toEqual({ kind: 'rollback', to: 2, kept: ['api', 'web'] })
 })
 
+test('the previous version of a component outlasts twenty releases of others', async () => {
+  const stack = await started()
+  for (let version = 2; version <= 26; version++) {
+    const component = version < 4 ? 'auth' : 'web'
+    stack.edit(component, { version })
+    await stack.type({ name: 'deploy', component })
+  }
+  expect((await stack.simulation.releases()).slice(0, 2).map(({ number }) => number)).toEqual([2, 6])
+  await stack.type({ name: 'rollback', component: 'auth' })
+  expect(serviceNames.map((name) => stack.applied(name).version)).toEqual([2, 1, 26])
+})
+
 test.for([undefined, 'auth'] as const)(
   'undoing a killed deploy returns its sizes and secrets too, for %s',
   async (component) => {

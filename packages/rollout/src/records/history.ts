@@ -192,13 +192,13 @@ export async function writeRelease(options: HistoryOptions & { readonly release:
 
 /** Deletes old releases with their journals and evidence; returns their numbers. See {@link prunable}. */
 export async function pruneReleases(
-  options: HistoryOptions & { readonly keep: number; readonly rollbackTarget?: number | undefined },
+  options: HistoryOptions & { readonly keep: number; readonly spared?: readonly number[] | undefined },
 ): Promise<number[]> {
-  const { records, signal, keep, rollbackTarget } = options
+  const { records, signal, keep, spared } = options
   const kept = await listReleaseRecords(options)
   if (kept.length <= keep) return []
   const { releases: recent } = await readUsableReleases({ ...options, skipsBroken: true })
-  const numbers = prunable({ numbers: kept.map(releaseNumber), recent, keep, rollbackTarget })
+  const numbers = prunable({ numbers: kept.map(releaseNumber), recent, keep, spared })
   for (const number of numbers) {
     // Delete the release record last: while it exists, the next prune finds and finishes an interrupted one.
     for (const kind of ['journal', 'evidence', 'release'] as const)
@@ -216,10 +216,10 @@ export function prunable(options: {
   /** See {@link readRecentReleases}. */
   readonly recent: readonly Release[]
   readonly keep: number
-  /** The rollback target. Never prune it: Secrets that only it references would be deleted. */
-  readonly rollbackTarget?: number | undefined
+  /** The destinations of rollbacks. Never prune them: Secrets that only they reference would be deleted. */
+  readonly spared?: readonly number[] | undefined
 }): number[] {
-  const { numbers, recent, keep, rollbackTarget } = options
+  const { numbers, recent, keep, spared = [] } = options
   const unfinished = unfinishedReleases(recent).filter(
     (release) => release.status !== 'applied' || release === appliedRelease(recent) || adoptedIn([release]).size > 0,
   )
@@ -227,7 +227,7 @@ export function prunable(options: {
   return numbers
     .toSorted((a, b) => a - b)
     .slice(0, Math.max(0, numbers.length - Math.max(1, keep)))
-    .filter((number) => number !== rollbackTarget && !needed.includes(number))
+    .filter((number) => !spared.includes(number) && !needed.includes(number))
 }
 
 /** The last good release, even if everything has been removed since. */

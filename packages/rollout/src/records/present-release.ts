@@ -3,7 +3,7 @@ import { componentsAsStored, storedStack } from '@windlass/stack/stored-stack'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import { givenNameOf } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
-import type { Rendered, Resource } from '@windlass/target/resource'
+import { type Rendered, type Resource, versionsOf } from '@windlass/target/resource'
 import { objectBody } from '@windlass/target/resource-body'
 import { withPossibleNeeds } from '../plan/release/resource-order.ts'
 import type { TargetAccess } from '../store/target-context.ts'
@@ -152,6 +152,7 @@ export function withPresentOthers(
   const own = componentNames(base, present).filter((name) => named.includes(name))
   const { resources, workloads } = withComponentsOf(base.rendered, present.rendered, named)
   const rendered = { resources: withPossibleNeeds(resources), workloads }
+  if (versionsOf(rendered) === versionsOf(base.rendered)) return undefined
   const description = withSettingsOf(base.description, present.description, own)
   return releases.map((release) => (release === base ? { ...base, description, rendered } : release))
 }

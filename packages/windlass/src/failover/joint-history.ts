@@ -1,4 +1,6 @@
+import { partsOf } from '@windlass/rollout/component-state'
 import { type ReleaseSummary, readHistory, releaseSummary } from '@windlass/rollout/history'
+import type { Release } from '@windlass/rollout/release'
 import { type CommandContext, usageError } from '../command.ts'
 import type { RunningFlags } from '../load/running-release.ts'
 import { tableWithNotes } from '../reporters/text-layout.ts'
@@ -63,7 +65,12 @@ export function clustersToRollBack(
 
 /** Reads the histories for {@link clustersToRollBack}. Throws `WINDLASS_CLUSTER_SILENT`. */
 export async function rollbackClusters(
-  { file, env = '', release }: RunningFlags & { readonly release: number | undefined },
+  {
+    file,
+    env = '',
+    release,
+    component,
+  }: RunningFlags & { readonly release: number | undefined; readonly component?: readonly string[] | undefined },
   context: CommandContext,
 ): Promise<readonly string[]> {
   await using clusters = await openClusters({ file, environment: env }, context)
@@ -71,7 +78,14 @@ export async function rollbackClusters(
     throw silentCluster(name, reason, `Roll back the others one by one: --env ${env}/CLUSTER.`)
   const histories = clusters.answering.map(async ({ name, target }) => {
     const { releases } = await readHistory({ records: target.records, signal: context.interruption.drain })
-    return [name, releases.map((one) => releaseSummary(one, releases))] as const
+    // With --component, the last change is that of those components.
+    const counts = (one: Release) =>
+      release !== undefined ||
+      component === undefined ||
+      one.operations.some(
+        (operation) => operation.kind !== 'gate' && partsOf(one, component).includes(operation.component),
+      )
+    return [name, releases.filter(counts).map((one) => releaseSummary(one, releases))] as const
   })
   return clustersToRollBack(new Map(await Promise.all(histories)), release)
 }

@@ -6,6 +6,7 @@ import type { DraftOptions, Ending } from '../../change/intent.ts'
 import { checkDraft, planAndCheck } from '../../change/plan-and-check.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { pruneReleases } from '../../records/history.ts'
+import { readPreviousVersions } from '../../records/previous-versions.ts'
 import { afterOrdinaryStarts } from '../../safety/data/migration-rule.ts'
 import { pullFirst } from '../../safety/release/image-rule.ts'
 import { checkStoresFirst } from '../../safety/release/placeholder-rule.ts'
@@ -118,10 +119,12 @@ async function runPrecautions(
     await precaution({ ...facts, ...how, plan, backupPlan, consents })
 }
 
-async function pruneHistory(
-  { locked }: HeldChangeContext,
-  { wanted: { intent }, options }: ReleaseIntent,
-): Promise<void> {
-  const rollbackTarget = intent.kind === 'rollback' ? intent.to : undefined
-  await pruneReleases({ ...locked, keep: options.keepReleases ?? 20, rollbackTarget })
+async function pruneHistory({ locked }: HeldChangeContext, { wanted, options }: ReleaseIntent): Promise<void> {
+  const { keepReleases: keep = 20 } = options
+  const destination = wanted.intent.kind === 'rollback' ? [wanted.intent.to] : []
+  await pruneReleases({
+    ...locked,
+    keep,
+    spared: [...destination, ...(await readPreviousVersions(locked, wanted, keep))],
+  })
 }
