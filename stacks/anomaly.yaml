@@ -22,7 +22,6 @@ components:
     password: { from: external, store: vault, key: anomaly-detection/redis, property: password } # for clients, probes and the exporter
     config:
       maxMemoryMiB: 2048 # the memory limit must be at least a quarter higher
-      eviction: volatile-lru # only cached answers, never the history, alerts or labels
     storage: { size: 10Gi }
 
   kafka:
@@ -68,7 +67,7 @@ components:
     balancing: client-address # each client keeps its replica; or sticky (a cookie), ewma or round-robin
     rateLimitPerSecond: 100 # per client, like the connections
     connectionsPerClient: 50
-    basicAuth: { from: external, store: vault, key: anomaly-detection/api-users, property: htpasswd } # if omitted, anyone may call
+    basicAuth: { from: external, store: vault, key: anomaly-detection/api-users, property: htpasswd } # or give the API `apiKeys`
     routes:
       - { component: api, port: api }
 
@@ -78,18 +77,14 @@ components:
       slack: { channel: "#anomaly-alerts", secret: { name: alerting, key: slack-webhook } }
       pagerduty: { secret: { name: alerting, key: pagerduty-key } } # critical alerts only
 
-  watcher: # sends a message when a problem lasts, and when it is over
+  watcher: # reports problems that last, and the alerts about the detector's `monitors` and `ownAddresses`
     kind: watcher
     enabled: false # each environment chooses
     notify:
       - kind: slack
         url: { from: existing, name: alerting, key: slack-webhook }
-        only:
-          - monitors: all
-          - { own: true, minSeverity: high } # about the detector's `ownAddresses`; without `own`, about strangers too
-          - types: [problem, release, action, restart, watcher]
     heartbeat: { from: external, store: vault, key: anomaly-detection/watcher, property: heartbeat-url }
-    alerts: [{ component: api }] # those of the detector
+    # alerts: [{ component: api }] # adds the detector's alerts about strangers
 
 environments:
   production:
@@ -166,7 +161,10 @@ environments:
           replicas: 1
           autoscaling: { maxReplicas: 4 }
           resources: *small
-        entry: { host: anomalies.test.example.com, form: gateway, basicAuth: null }
+        entry:
+          host: anomalies.test.example.com
+          form: gateway
+          basicAuth: { from: literal, value: "tester:{SHA}//lkd1GPL38JvMjE85VOw2cmiiI=", test: true } # password: only-for-tests
         monitoring: { alerts: null }
         watcher: { enabled: true, notify: [], heartbeat: null }
 

@@ -40,9 +40,8 @@ environments:
     overrides:
       components:
         node:
-          loadBalancers: { p2p: false }
           resources: { requests: { cpu: 50m, memory: 192Mi }, limits: { cpu: "1", memory: 512Mi } }
           storage: { size: 1Gi }
         detector:
           resources: { requests: { cpu: 50m, memory: 192Mi }, limits: { cpu: "1", memory: 768Mi } }
-          storage: { size: 1Gi } # keeps its alerts, models and history when it restarts
+          storage: { size: 1Gi }

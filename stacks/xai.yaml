@@ -16,6 +16,7 @@ components:
     kind: chain
     replicas: 3 # the minimum that tolerates the loss of one
     servicePrefix: xai-blockchain # the Services xai-blockchain-rpc, -ws, -p2p, -metrics and -headless
+    loadBalancers: { p2p: true } # anyone with the same genesis may join as a peer
     config: # of a single node; changes are rolled out one node at a time
       maxPeers: 50
       rateLimitPerSecond: 2000 # for all clients together; the ingress limits each of them

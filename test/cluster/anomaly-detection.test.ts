@@ -9,6 +9,7 @@ import { podsOf } from './harness/pods.ts'
 import { registryImage } from './harness/registry-image.ts'
 
 const host = 'anomalies.tested.example.com'
+const login = 'tester:only-for-tests'
 
 /** Prometheus and the autoscaler act on schedules of their own. */
 const scheduled = { timeout: 600_000, interval: 2_000 }
@@ -82,7 +83,7 @@ describe('the anomaly detection', () => {
   test('is only reachable through its ingress', async () => {
     const { namespace } = place
     const body = transaction(0)
-    expect(await askEntryUntilThere({ namespace, host, path: '/api/v1/predict', body })).toMatchObject({
+    expect(await askEntryUntilThere({ namespace, host, path: '/api/v1/predict', body, login })).toMatchObject({
       hash: body.hash,
     })
     await using outside = await stranger()
@@ -127,7 +128,7 @@ describe('the anomaly detection', () => {
   }, async () => {
     const transactions = Array.from({ length: 400 }, (_, index) => transaction(index + 1))
     const address = await entryAddress(place.namespace)
-    const { status } = await askIngress({ address, host, path: '/api/v1/predict/batch', body: { transactions } })
+    const { status } = await askIngress({ address, host, path: '/api/v1/predict/batch', body: { transactions }, login })
     expect(status).toBe(200)
     await kubectl(place.namespace, 'scale', 'statefulset', 'anomaly-detection-redis', '--replicas=0')
     // New consumers cannot load the history, so the rules stay behind.

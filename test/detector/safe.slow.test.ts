@@ -98,7 +98,7 @@ test.runIf(hasGeth)(`monitors see what a real Safe does inside its transactions$
     const alerts = scan({
       input: { kind: 'range', from: Number((await send(data, safe)).blockNumber) },
       node: { urls: [provider.url] },
-      settings: { monitors, callTraces: true, forest: { trees: 2 }, accounts: 1_024 },
+      settings: { monitors, forest: { trees: 2 }, accounts: 1_024 },
       signal: new AbortController().signal,
     })
     return (await Array.fromAsync(alerts)).flatMap(({ matches = [] }) => matches)

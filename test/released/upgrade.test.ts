@@ -58,7 +58,8 @@ test.for(['local', 'programs', 'cometbft'])(
     writeFileSync(note, 'saved')
     await previous('backup', 'notes')
     writeFileSync(note, 'edited')
-    const before = processes()
+    // The watcher restarts once, if it begins to read a detector.
+    const before = { ...processes(), 'watcher-0': expect.any(Number) }
     expect(before).toHaveProperty('node-0')
 
     await project.done('deploy')

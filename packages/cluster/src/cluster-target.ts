@@ -90,6 +90,8 @@ export interface ClusterTarget extends Target, Disposable {
    * `CLUSTER_SECRET_UNRESOLVED`.
    */
   prepare(rendered: Rendered, options: SecretOptions): Promise<Rendered>
+  /** Reads a value of the Secret that is in use for the rendered one of this name. */
+  secretValue(name: string, key: string, signal: AbortSignal): Promise<string | undefined>
   /** Omits the namespace, its quota and its limits from the release if the user may not change them. */
   leaveForeignBounds(
     rendered: Rendered,
@@ -269,6 +271,7 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
     foreignBounds: (resources, signal) => foreignBounds({ scope, signal }, resources),
     withSecretsOf: (later, earlier, signal) => keeper.withValuesOf(later, earlier, signal),
     prepare: (rendered, request) => keeper.prepare(rendered, request),
+    secretValue: (name, key, signal) => keeper.runningValue(name, key, signal),
     async forget({ signal }) {
       for (const name of await records.list({ prefix: '', signal })) await records.remove({ name, signal })
       await keeper.discard(records, signal)

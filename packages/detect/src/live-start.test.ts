@@ -68,3 +68,20 @@ test('a detector that has not begun to read its node says that it is blind', asy
   expect((await detector.status()).conditions).toMatchObject([{ kind: 'source-blind', subject: 'node' }])
   silent.closeAllConnections()
 })
+
+test.each([
+  [undefined, 1],
+  [false, 0],
+])('with callTraces %s, a node without traces is read on, and reported %d times', async (callTraces, reports) => {
+  await using directory = await temporaryDirectory()
+  await using node = await FakeNode.start()
+  const withCalls = [...monitors, { name: 'calls', address: shop, function: 'pause()' }]
+  const settings = { sources: [sourceAt(node.url)], monitors: withCalls, callTraces, training: { minTransactions: 2 } }
+  await using detector = await runDetector({ dataDir: directory.path, settings })
+  await expectAlertOnNextBlock(node, detector)
+  node.mine(5)
+  await expect.poll(async () => (await detector.status()).transactionsScored, patiently).toBe(6)
+  const remedy = 'set `callTraces: false`'
+  expect(detector.logged.filter((line) => line.includes(remedy))).toHaveLength(reports)
+  expect((await detector.status()).monitors?.filter(({ warning }) => warning?.includes(remedy))).toHaveLength(reports)
+})

@@ -17,7 +17,7 @@ import { type SnapshotStore, snapshotFiles } from './store/snapshot-store.ts'
 const hourSeconds = 60 * 60
 
 export interface OpenStoresOptions {
-  readonly config: Pick<DetectorConfig, 'name' | 'buffer' | 'redis' | 'dataDir'>
+  readonly config: Pick<DetectorConfig, 'name' | 'buffer' | 'redis' | 'redisEviction' | 'dataDir'>
   readonly logger: Logger
   readonly now: () => number
   readonly onEvicted: AnomalyStoreOptions['onEvicted']
@@ -85,6 +85,7 @@ export async function openStores({ config, logger, now, onEvicted }: OpenStoresO
   const { redisProfiles } = await import('./store/redis/shared-profiles.ts')
   const connection = await RedisConnection.open({
     config: redis,
+    eviction: config.redisEviction,
     name,
     now,
     onAway: (error) => logger.warn({ err: error }, 'Redis is unavailable'),

@@ -32,13 +32,14 @@ import { readyChecks } from './publish/health-checks.ts'
 import { PredictionCache } from './publish/prediction-cache.ts'
 import { streamStatus } from './publish/stream-status.ts'
 import { keepReporting, withConsumers } from './publish/whole-stream.ts'
+import { readApiKeys } from './read/files/read-api-keys.ts'
 import { readSecret } from './read/files/read-secret.ts'
 import { BlockFiles } from './read/sources/block-files.ts'
 import { NodeFollower } from './read/sources/node-follower.ts'
 import { type Source, type TopicWork, workOf } from './read/sources/source.ts'
 import type { DetectorConfig } from './schemas/detector-config.ts'
 import { detectorMetrics } from './schemas/detector-metrics.ts'
-import { keyNeedingNode } from './schemas/monitor-config.ts'
+import { keyNeedingNode, tracesCalls } from './schemas/monitor-config.ts'
 import { Webhooks } from './store/webhooks.ts'
 
 /** Large enough for a batch of 1,000 transactions with calldata. */
@@ -100,7 +101,8 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
       secret: await readSecret(secretFile),
     })),
   )
-  const { name: clientName, callTraces } = config
+  const { name: clientName } = config
+  const callTraces = tracesCalls(config)
   const cursors = join(config.dataDir, 'cursors')
   const readings: ChainReadings[] = []
   const announcements = new AnnouncementCheck({
@@ -222,9 +224,7 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
     // The check of the cache reports a Redis that does not answer.
     return withConsumers(own, await reports.list().catch(mayFail({ fallback: [] })), now())
   }
-  const apiKeys = await Promise.all(
-    (config.apiKeys ?? []).map(async ({ keyFile, ...key }) => ({ ...key, key: await readSecret(keyFile) })),
-  )
+  const apiKeys = await readApiKeys(config)
   const { listenHost: host, apiPort: port, allowedHosts } = config
   if (apiKeys.length === 0 && !isLoopback(host))
     logger.warn({ listenHost: host }, 'no apiKeys are configured: anyone who can reach the port can use the API')

@@ -39,6 +39,8 @@ export interface CallRequest {
   readonly body?: string
   /** The request changes nothing, so a target may send it over a kept connection, and again if that is closed. */
   readonly isRepeatable?: boolean | undefined
+  /** The request is for a detector or the watcher. Unless it has a key of its own, it gets the one that the target has generated. */
+  readonly needsReaderKey?: boolean | undefined
 }
 
 export interface CallReply {

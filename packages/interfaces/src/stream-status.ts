@@ -107,6 +107,8 @@ const detectorConditionSchema = z.object({
 
 /** The body of {@link streamStatusPath}. */
 export const streamStatusSchema = z.object({
+  /** The field is present if the detector has keys and the request had none that may read. Names and details are then left out. */
+  isPublic: z.literal(true).optional(),
   /** `null` until the first model is trained. */
   model: z
     .object({

@@ -4,7 +4,7 @@ import type { IDeployment } from 'kubernetes-models/apps/v1'
 import type { IConfigMap } from 'kubernetes-models/v1'
 import { expect, test } from 'vitest'
 import { stackOf } from './kubernetes/monitoring/testing/test-stacks.ts'
-import { renderObjects } from './kubernetes/render-kubernetes.ts'
+import { renderKubernetes, renderObjects } from './kubernetes/render-kubernetes.ts'
 import { renderProcesses } from './processes/render-processes.ts'
 
 const detector = {
@@ -37,7 +37,23 @@ test('a local detector reads external sources, with the files of its secrets in 
   const [resource] = renderProcesses({ stack: stackOf({ detector }) }).resources
   const { config, secrets } = processSetSchema.parse(resource?.body)
   expect(detectorConfigSchema.parse({ name: 'detector', dataDir: '/data', ...config })).toMatchObject(expected)
-  expect(secrets.map(({ fileVariable }) => fileVariable)).toEqual(['ETHERSCAN_FILE', 'NODE_ADDRESS_FILE', 'TEAM_FILE'])
+  expect(secrets.map(({ fileVariable }) => fileVariable)).toEqual([
+    'ETHERSCAN_FILE',
+    'NODE_ADDRESS_FILE',
+    'TEAM_FILE',
+    'WINDLASS_READER_KEY_FILE',
+  ])
+})
+
+test('in a cluster, the watcher and a detector with keys share a key that only a deploy fills in', () => {
+  const { resources } = renderKubernetes({ stack: stackOf({ detector, watcher: { kind: 'watcher' } }) })
+  const users = resources.filter(({ body }) => JSON.stringify(body).includes('"name":"demo-windlass-reader-key"'))
+  expect(users.map(({ id }) => id)).toEqual([
+    'v1/Secret/demo-windlass-reader-key',
+    'apps/v1/Deployment/demo-detector',
+    'apps/v1/StatefulSet/demo-watcher',
+  ])
+  expect(users[0]?.body).toMatchObject({ stringData: { 'windlass-reader-key': '' } })
 })
 
 test('a detector on a cluster gets the same configuration, and may connect to these hosts', () => {

@@ -5,8 +5,12 @@ import {
   type KafkaSource,
 } from '@windlass/detect/schemas/detector-config'
 import { omitEmpty } from '@windlass/interfaces/omit-empty'
+import { readerKeyObject, readerKeySecret } from '@windlass/interfaces/reader-key'
 import { streamStatusPath } from '@windlass/interfaces/stream-status'
-import type { ComponentOf } from '@windlass/stack/component'
+import type { Component, ComponentOf } from '@windlass/stack/component'
+import type { SecretSource } from '@windlass/stack/secret'
+import type { Stack } from '@windlass/stack/stack'
+import type { ProcessSecret } from '@windlass/target/process-set'
 import { secretFileVariable } from './variable-names.ts'
 
 type DetectorComponent = ComponentOf<'detector'>
@@ -67,6 +71,28 @@ function redisAccess({ url, username, passwordSecret, caSecret }: NonNullable<De
     passwordFile: passwordSecret && fileOf(passwordSecret),
     tls: caSecret === undefined ? undefined : { caFile: fileOf(caSecret) },
   }
+}
+
+export function hasKeyedDetector({ components }: Pick<Stack, 'components'>): boolean {
+  return Object.values(components).some((one) => one.kind === 'detector' && one.apiKeys.length > 0)
+}
+
+/** Whether a component gets the generated key: a detector with keys accepts it, and the watcher also demands it for its events. */
+export function hasReaderKey(stack: Pick<Stack, 'components'>, component: Component | undefined): boolean {
+  if (component?.kind === 'detector') return component.apiKeys.length > 0
+  return component?.kind === 'watcher' && hasKeyedDetector(stack)
+}
+
+/** The generated key as a secret of a process. */
+export const readerKeyOfProcesses: ProcessSecret = {
+  name: readerKeySecret,
+  fileVariable: secretFileVariable(readerKeySecret),
+  source: { from: 'generated', label: readerKeySecret },
+}
+
+/** The secrets that give a pod the generated key. */
+export function readerKeyOfPods({ name }: Pick<Stack, 'name'>): Readonly<Record<string, SecretSource>> {
+  return { [readerKeySecret]: { from: 'existing', name: readerKeyObject(name), key: readerKeySecret } }
 }
 
 /** Passes once the API answers. With API keys, only the state of the sources can be read without one. */

@@ -1,15 +1,15 @@
 import { describeError } from '@windlass/errors/describe-error'
 import { type HealthCheck, type HealthReport, healthPaths } from '@windlass/interfaces/health'
-import type { FastifyInstance } from 'fastify'
+import type { FastifyInstance, FastifyRequest } from 'fastify'
 import type { Metrics } from './metrics.ts'
 
-type Checks = () => readonly HealthCheck[] | Promise<readonly HealthCheck[]>
+type Checks = (request: FastifyRequest) => readonly HealthCheck[] | Promise<readonly HealthCheck[]>
 
 /** Adds the health endpoints of the contract. A probe without checks passes as soon as the process answers. */
 export function addHealthRoutes(app: FastifyInstance, routes: Record<'live' | 'ready' | 'startup', Checks>): void {
   for (const probe of ['live', 'ready', 'startup'] as const) {
-    app.get(healthPaths[probe], { config: { unlimited: true } }, async (_request, reply) => {
-      const report = await healthReport(routes[probe])
+    app.get(healthPaths[probe], { config: { unlimited: true } }, async (request, reply) => {
+      const report = await healthReport(() => routes[probe](request))
       reply.header('cache-control', 'no-store').code(report.state === 'pass' ? 200 : 503)
       return report
     })
@@ -17,7 +17,7 @@ export function addHealthRoutes(app: FastifyInstance, routes: Record<'live' | 'r
 }
 
 /** Runs the checks; one that throws fails with its reason. */
-export async function healthReport(checks: Checks): Promise<HealthReport> {
+export async function healthReport(checks: () => ReturnType<Checks>): Promise<HealthReport> {
   try {
     const done = await checks()
     return { state: done.every((check) => check.state === 'pass') ? 'pass' : 'fail', checks: [...done] }

@@ -2220,6 +2220,8 @@ spec:
               fieldPath: metadata.name
         - name: WINDLASS_DATA_DIR
           value: /data
+        - name: WINDLASS_REDIS_EVICTION
+          value: volatile-lru
         ports:
         - name: api
           containerPort: 8000
@@ -2597,6 +2599,8 @@ spec:
               fieldPath: metadata.name
         - name: WINDLASS_DATA_DIR
           value: /data
+        - name: WINDLASS_REDIS_EVICTION
+          value: volatile-lru
         ports:
         - name: api
           containerPort: 8000
@@ -3760,7 +3764,7 @@ subjects:
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: anomaly-detection-watcher-config-8885275a
+  name: anomaly-detection-watcher-config-f06c6d5d
   namespace: blockchain-anomaly-detection
   labels:
     app.kubernetes.io/name: watcher
@@ -3780,25 +3784,7 @@ data:
       "receivers": [
         {
           "kind": "slack",
-          "secretFile": "$NOTIFY_0_FILE",
-          "only": [
-            {
-              "monitors": "all"
-            },
-            {
-              "own": true,
-              "minSeverity": "high"
-            },
-            {
-              "types": [
-                "problem",
-                "release",
-                "action",
-                "restart",
-                "watcher"
-              ]
-            }
-          ]
+          "secretFile": "$NOTIFY_0_FILE"
         }
       ],
       "heartbeatFile": "$HEARTBEAT_FILE",
@@ -3834,12 +3820,7 @@ data:
           "port": 443
         }
       ],
-      "alerts": [
-        {
-          "component": "api",
-          "minSeverity": "high"
-        }
-      ],
+      "alerts": [],
       "repairs": {
         "restart": [],
         "grow": {},
@@ -4015,6 +3996,8 @@ spec:
           value: /run/secrets/windlass/notify-0
         - name: HEARTBEAT_FILE
           value: /run/secrets/windlass/heartbeat
+        - name: WINDLASS_OWN_ALERTS
+          value: '["api"]'
         ports:
         - name: api
           containerPort: 9290
@@ -4075,7 +4058,7 @@ spec:
           sizeLimit: 256Mi
       - name: config
         configMap:
-          name: anomaly-detection-watcher-config-8885275a
+          name: anomaly-detection-watcher-config-f06c6d5d
       - name: secrets
         projected:
           defaultMode: 288

@@ -1,5 +1,5 @@
 import { type StreamStatus, streamStatusPath } from '@windlass/interfaces/stream-status'
-import { type ApiKey, requireApiKeys } from '@windlass/service/api-keys'
+import { type ApiKey, readerCheck, requireApiKeys } from '@windlass/service/api-keys'
 import { addHealthRoutes, addMetricsRoute, healthReport } from '@windlass/service/health-routes'
 import { addOpenApiRoute } from '@windlass/service/openapi'
 import type { DetectorMetrics } from '../analyse/batch-scorer.ts'
@@ -12,13 +12,16 @@ import type { Webhooks } from '../store/webhooks.ts'
 import { addAlertStreamRoute, addWebhookRoutes } from './alert-routes.ts'
 import { addAnnouncementRoute } from './announcement-route.ts'
 import { addAnomalyRoutes, addUndoneBlocksRoute, type ScoredStores } from './anomaly-routes.ts'
-import { readyChecks, startupChecks } from './health-checks.ts'
+import { type DegradableCheck, readyChecks, startupChecks } from './health-checks.ts'
 import { addLabelRoutes } from './label-routes.ts'
 import { addModelRoutes } from './model-routes.ts'
 import { addPredictRoutes } from './predict-routes.ts'
 import type { PredictionCache } from './prediction-cache.ts'
+import { publicCheck, publicMetrics, publicStatus } from './public-view.ts'
 import { addErrorStatus, type ServerApp } from './requests.ts'
 import { addTestAlertRoute } from './test-alert-route.ts'
+
+type ServerRequest = Parameters<ReturnType<typeof readerCheck>>[0]
 
 /** The statuses whose counters start at zero, so that the error rate of the API includes its first failure. */
 const initialStatuses = [200, 500, 503]
@@ -50,18 +53,25 @@ export function addRoutes(options: AddRoutesOptions): void {
   const answersRequests = config.role !== 'consumer'
   addHttpMetrics(app, metrics)
   addErrorStatus(app)
-  const checks = () => readyChecks({ detector, redis: redisState(), nowMs: now() })
-  const ready = () => checks().map(({ isDegraded: _, ...check }) => check)
-  addHealthRoutes(app, { live: () => [], ready, startup: () => startupChecks(detector) })
-  app.get('/health', { config: { unlimited: true } }, async (_request, reply) => {
-    const report = await healthReport(ready)
+  const mayRead = readerCheck(apiKeys)
+  const shown = (request: ServerRequest, checks: readonly DegradableCheck[]) =>
+    mayRead(request) ? checks.map(({ name, state, reason }) => ({ name, state, reason })) : checks.map(publicCheck)
+  const ready = (request: ServerRequest) => shown(request, readyChecks({ detector, redis: redisState(), nowMs: now() }))
+  addHealthRoutes(app, { live: () => [], ready, startup: (request) => shown(request, startupChecks(detector)) })
+  app.get('/health', { config: { unlimited: true } }, async (request, reply) => {
+    const report = await healthReport(() => ready(request))
     reply.code(report.state === 'pass' ? 200 : 503)
     return report
   })
-  for (const path of ['/api/metrics', '/metrics']) addMetricsRoute(app, { path, metrics })
+  const text = async () => publicMetrics(await metrics.text(), apiKeys.length > 0 ? detector.sources : [])
+  for (const path of ['/api/metrics', '/metrics'])
+    addMetricsRoute(app, { path, metrics: { contentType: metrics.contentType, text } })
   if (apiKeys.length > 0) requireApiKeys(app, { keys: apiKeys })
   addOpenApiRoute(app, { path: '/api/v1/openapi.json', title: 'Windlass detector', version: '1' })
-  app.get(streamStatusPath, { config: { unlimited: true } }, options.status)
+  app.get(streamStatusPath, { config: { unlimited: true } }, async (request) => {
+    const status = await options.status()
+    return mayRead(request) ? status : publicStatus(status)
+  })
   if (webhooks !== undefined) addWebhookRoutes(app, webhooks)
   if (!answersRequests) return
   const { model, scorer } = detector

@@ -72,7 +72,9 @@ test.each([
   await using detector = await start(directory.path, chain)
   await expect.poll(() => detector.status()).toMatchObject({ model: {}, sources: [{ phase: 'done' }, { height: 0 }] })
   await expect.poll(async () => (await detector.get('/health/ready')).status).toBe(status)
-  expect((await detector.status()).problems?.join().includes('is a contract')).toBe(status === 503)
+  const open = await detector.text('/health/ready')
+  expect(open.includes('is a contract')).toBe(status === 503)
+  expect(open).not.toMatch(/0x\w{40}/)
 })
 
 test('the setting needs a key that may announce', () => {

@@ -128,3 +128,17 @@ test('a client that reconnects receives the alerts after the last one that it re
   disconnect.abort()
   expect([...text.matchAll(/^id: (.+)$/gm)].map(([, hash]) => hash)).toEqual(expected)
 })
+
+test.each([
+  ['', 401],
+  ['generated', 200],
+])('the generated key "%s" gets status %d, and no request without a key passes', async (key, status) => {
+  await using own = await temporaryDirectory()
+  const readerKeyFile = join(own.path, 'generated.key')
+  await writeFile(readerKeyFile, key)
+  const apiKeys = [{ name: 'admin', role: 'admin' as const, keyFile: join(directory.path, 'admin.key') }]
+  const settings = { sources: [sample], forest: { trees: 2 }, apiKeys, readerKeyFile }
+  await using keyed = await runDetector({ dataDir: own.path, settings })
+  const reply = await fetch(`${keyed.url}/api/v1/anomalies`, { headers: { 'x-api-key': key, connection: 'close' } })
+  expect([reply.status, (await keyed.get('/api/v1/anomalies')).status]).toEqual([status, 401])
+})

@@ -17,7 +17,11 @@ const maxNamedRanges = 10
  */
 export interface DegradableCheck extends HealthCheck {
   readonly isDegraded?: boolean
+  /** The same in fixed words, for a request without a key. */
+  readonly summary: Pick<HealthCheck, 'name' | 'reason'>
 }
+
+type DetailedCheck = Omit<DegradableCheck, 'summary'>
 
 export interface ReadyChecksOptions {
   readonly detector: Detector
@@ -27,7 +31,7 @@ export interface ReadyChecksOptions {
 }
 
 /** Passes if a model is loaded or being trained on a live chain, where training takes as long as the blocks do. */
-export function startupChecks({ model }: Detector): HealthCheck[] {
+export function startupChecks({ model }: Detector): DegradableCheck[] {
   const check = modelCheck(model)
   return [model.training?.source.kind === 'node' ? { ...check, state: 'pass' } : check]
 }
@@ -40,43 +44,53 @@ export function readyChecks(options: ReadyChecksOptions): DegradableCheck[] {
   const { detector, redis } = options
   const checks = [
     modelCheck(detector.model),
-    ...detector.sources.map((source) => sourceCheck(source, options)),
+    ...detector.sources.map((source, index) => ({
+      ...sourceCheck(source, options),
+      summary: { name: `source ${index + 1}`, reason: sourceSummary(source, detector) },
+    })),
     ...announcementChecks(detector),
   ]
-  return redis === undefined ? checks : [...checks, cacheCheck(redis, options.nowMs)]
+  if (redis === undefined) return checks
+  const summary = { name: 'cache', reason: redis.phase === 'up' ? 'Redis answers' : 'Redis does not answer' }
+  return [...checks, { ...cacheCheck(redis, options.nowMs), summary }]
 }
 
 /** Fails for a contract with `announces`, which would promise pages that cannot come. */
 function announcementChecks({ announcements }: Detector): DegradableCheck[] {
   const [contract] = announcements.contracts
   if (contract === undefined) return []
-  const reason = `${contract.name} ${contract.address} is a contract, which sends no transactions. Remove its \`announces\`, and give it a \`dailyLimit\``
-  return [{ name: 'announcements', state: 'fail', reason, isDegraded: true }]
+  const name = 'announcements'
+  const fault = 'is a contract, which sends no transactions. Remove its `announces`, and give it a `dailyLimit`'
+  const reason = `${contract.name} ${contract.address} ${fault}`
+  return [{ name, state: 'fail', reason, isDegraded: true, summary: { name, reason: `An own address ${fault}` } }]
 }
 
-function modelCheck({ current, training }: ActiveModel): HealthCheck {
+function modelCheck({ current, training }: ActiveModel): DegradableCheck {
   const name = 'model'
-  if (current !== undefined)
-    return { name, state: 'pass', reason: `${current.id}, trained on ${current.transactions} transactions` }
-  if (training === undefined) return { name, state: 'fail', reason: 'No model is loaded yet' }
+  const check = (state: HealthCheck['state'], reason: string) => ({ name, state, reason, summary: { name, reason } })
+  if (current !== undefined) return check('pass', `${current.id}, trained on ${current.transactions} transactions`)
+  if (training === undefined) return check('fail', 'No model is loaded yet')
   const { source, transactions } = training
   const remedy =
     source.kind === 'node' ? '. On a quiet chain, put { kind: blocks, path: mainnet-sample } first in `sources`' : ''
-  return {
-    name,
-    state: 'fail',
-    reason: `Training on ${source.name}: ${transactions} transactions seen so far${remedy}`,
-  }
+  const progress = `${transactions} transactions seen so far${remedy}`
+  return { ...check('fail', `Training: ${progress}`), reason: `Training on ${source.name}: ${progress}` }
 }
 
-function sourceCheck(source: Source, { detector, nowMs }: ReadyChecksOptions): DegradableCheck {
+function sourceSummary(source: Source, detector: Detector): string {
+  const { phase, lastError } = source.state
+  const failure = detector.failureOf(source) ?? (phase === 'away' ? lastError : undefined)
+  return failure ? `It cannot be read (${describeError(failure.error).code}); the log has the details` : phase
+}
+
+function sourceCheck(source: Source, { detector, nowMs }: ReadyChecksOptions): DetailedCheck {
   const name =
     source.kind === 'kafka'
       ? `${source.work === 'rules' ? 'rules' : 'broker'} of ${source.name}`
       : `source ${source.name}`
   const { phase, height, lagBlocks = 0, lagMessages, awaySinceMs = nowMs, lastError } = source.state
   const wasRead = height !== undefined || lagMessages !== undefined
-  const problem = (reason: string): DegradableCheck => ({
+  const problem = (reason: string): DetailedCheck => ({
     name,
     state: wasRead ? 'pass' : 'fail',
     reason,
@@ -120,7 +134,7 @@ function unreadText({ state: { unreadBlocks = [] } }: Source, nowMs: number): st
 }
 
 /** Judges Redis by the last command for each purpose: an open connection does not show that it stores anything. */
-function cacheCheck(redis: RedisState, nowMs: number): DegradableCheck {
+function cacheCheck(redis: RedisState, nowMs: number): DetailedCheck {
   const name = 'cache'
   if (redis.phase === 'up') {
     const refused = [...redis.refused.values()].map((error) => describeError(error).message)

@@ -118,6 +118,7 @@ test('the status has one entry for each address, and names missing traces and a 
   const sight = new MonitorSight(watches, ['node'], {})
   using node = await openNode(chain.access, signal)
   await sight.check('node', node, signal)
+  sight.observe('node', [{ transaction: { input: '0x', logs: [] } }] as never, [])
   expect(sight.statuses).toMatchObject([
     { warning: expect.stringContaining('inner calls'), problem: undefined },
     { problem: expect.stringContaining('no source serves Ethereum') },

@@ -17,8 +17,7 @@ const pruned = { error: { code: -32000, message: 'historical state is not availa
 async function scanned(source: Pick<ScanOptions, 'input' | 'node'>, conditions: readonly Partial<Monitor>[]) {
   const notes: ScanNote[] = []
   const monitors = conditions.map((condition) => ({ name: 'vault', address: shop, ...condition }))
-  const callTraces = conditions.some((condition) => condition.function || condition.failed)
-  const settings = { forest: { trees: 2 }, accounts: 1_024, monitors, callTraces }
+  const settings = { forest: { trees: 2 }, accounts: 1_024, monitors }
   const alerts = await Array.fromAsync(scan({ ...source, settings, onNote: (note) => notes.push(note), signal }))
   const textOf = (some: readonly ScanNote[]) => some.map(({ text }) => text).join('\n')
   return { alerts, notes: textOf(notes), missed: textOf(notes.filter(({ isIncomplete }) => isIncomplete)) }

@@ -17,7 +17,7 @@ import { chainText } from '../read/transactions/public-chains.ts'
 import { inTurns } from '../read/waiting/in-turns.ts'
 import { withPauses } from '../read/waiting/wait.ts'
 import { type DetectorSettings, detectorSettingsSchema } from '../schemas/detector-config.ts'
-import { isAddressMonitor, keyNeedingNode } from '../schemas/monitor-config.ts'
+import { isAddressMonitor, keyNeedingNode, tracesCalls } from '../schemas/monitor-config.ts'
 import { unknownLimitUnits } from '../schemas/set-limit.ts'
 import { type Anomaly, isAnomaly, jsonOf, type ScoredTransactionJson } from '../store/scored-transaction.ts'
 import { Deployments } from './deployments.ts'
@@ -60,7 +60,8 @@ export interface ScanOptions {
  * @throws CodedError `DETECT_SCAN_INPUT`, `DETECT_MONITOR_INVALID`, and the errors of nodes and files.
  */
 export async function* scan(options: ScanOptions): AsyncGenerator<ScanAlert> {
-  const settings = detectorSettingsSchema.parse(options.settings ?? {})
+  const written = detectorSettingsSchema.parse(options.settings ?? {})
+  const settings = { ...written, callTraces: tracesCalls(written) }
   const watches = await loadWatches(settings.monitors ?? [])
   if (options.monitorsOnly && watches.length === 0)
     throw scanInputError('a scan for monitors only has no monitor', 'Add one, or scan with the built-in rules.')

@@ -178,7 +178,9 @@ export const detectorSettingsSchema = z.strictObject({
   callTraces: z
     .boolean()
     .optional()
-    .describe('Whether nodes are asked for debug_traceBlockByHash, which shows the coins that contracts pay'),
+    .describe(
+      'Whether nodes are asked for debug_traceBlockByHash, which shows inner calls and the coins that contracts pay; by default only for monitors of calls',
+    ),
   traceSuspects: z
     .boolean()
     .optional()
@@ -256,6 +258,7 @@ export const detectorConfigSchema = z
       )
       .optional()
       .describe('Keys that requests must send; without any, the API is open to anyone who can reach its port'),
+    readerKeyFile: z.string().optional().describe('File with one more key of a reader, which a stack generates'),
     webhooks: z
       .array(
         z.strictObject({
@@ -276,6 +279,7 @@ export const detectorConfigSchema = z
       .optional()
       .describe('Receives the errors that this process logs'),
     redis: redisConfigSchema.optional().describe('Where replicas share anomalies; in memory if omitted'),
+    redisEviction: z.literal('volatile-lru').optional().describe('Policy that is set in that Redis at each connection'),
   })
   .superRefine((config, context) => {
     const { role, sources, redis, parallelScoring, rules, monitors = [], ownAddresses, assets, apiKeys = [] } = config

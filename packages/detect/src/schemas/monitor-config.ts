@@ -56,7 +56,7 @@ export const monitorSchema = z.strictObject({
     .optional()
     .describe('Artifacts, ABI files or signatures whose functions, errors and roles the alerts of all monitors name'),
   event: itemsSchema.optional().describe('Events to watch: names in `abi`, or signatures'),
-  function: itemsSchema.optional().describe('Functions to watch: names or signatures; inner calls need `callTraces`'),
+  function: itemsSchema.optional().describe('Functions to watch: names or signatures; switches `callTraces` on'),
   view: z.string().min(1).optional().describe('View that is read from the node after each block: name or signature'),
   args: z.array(valueSchema).optional().describe('Arguments of the view'),
   when: z
@@ -104,6 +104,15 @@ export function watchesWholeAbi(monitor: Monitor): boolean {
 /** Returns whether a monitor matches the failures of all functions. Its ABI then only serves to name them. */
 export function watchesAllFailures(monitor: Monitor): boolean {
   return monitor.failed === true && monitor.function === undefined
+}
+
+/** Returns whether nodes are asked for traces. A monitor of calls needs them to see those of a Safe or a timelock. */
+export function tracesCalls(settings: {
+  readonly callTraces?: boolean | undefined
+  readonly monitors?: readonly Monitor[] | undefined
+}): boolean {
+  const { callTraces, monitors = [] } = settings
+  return callTraces ?? monitors.some((monitor) => monitor.function !== undefined || monitor.failed === true)
 }
 
 /** Returns the key of a monitor that works only with a node as the source, if it has one. */

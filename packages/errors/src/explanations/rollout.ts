@@ -4,6 +4,10 @@ export const rolloutErrors = {
     'A backup that stops replicas has failed; the message has the cause, and `history` the evidence. The replicas run',
     'again.',
   ],
+  ROLLOUT_BALANCER_UNDECIDED: [
+    'A chain has a public load balancer for peers, and the stack file does not ask for it. Nothing was changed, because',
+    'a deleted load balancer loses its address. Set `loadBalancers.p2p` to `true` or `false`.',
+  ],
   ROLLOUT_BUILD_TIMEOUT: [
     'The commands under `prepare` took longer than `--timeout`, and were killed. Nothing was replaced. Allow more',
     'time, and check that no command starts a server or waits for changes.',

@@ -49,9 +49,14 @@ export const watcherConfigSchema = z.strictObject({
     }),
   ),
   certificates: z.array(z.strictObject({ component: z.string(), host: z.string(), port: tcpPortSchema })),
+  /** The detectors whose alerts are sent from a severity on, also those about strangers. */
   alerts: z.array(
     z.strictObject({ component: z.string(), minSeverity: severitySchema, secretFile: z.string().optional() }),
   ),
+  /** The detectors whose pages about own addresses, and all matches of whose monitors, are sent. */
+  ownAlerts: z.array(z.string()).optional(),
+  /** The generated key of a stack whose detectors have keys. The events quote their alerts, so they need it too. */
+  readerKeyFile: z.string().optional(),
   /** An older watcher cannot read a release with followers. This setting replaces it, or fails at its start. */
   hasFollowers: z.boolean().optional(),
   /** The chains whose wrong nodes get no requests. */

@@ -46,6 +46,8 @@ export interface LocalOperations {
   checkNeeds(rendered: Rendered): void
   /** Finds the value of a secret's variable as a deploy would. `released` is the latest release. */
   secretVariable(variable: string, released: Rendered | undefined): string | undefined
+  /** Returns the value of the generated secrets with this label. */
+  generatedSecret(label: string): string
   /** When the last backup of a component began, or since when it has had a schedule. */
   backedUpAtMs(component: string): number | undefined
   /** The replicas that have a log, also those that no longer run. */

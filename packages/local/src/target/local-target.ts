@@ -281,6 +281,9 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
 
     secretVariable: (variable, released) => findSecretVariable(revisionContext, released?.resources ?? [], variable),
 
+    // A record of its own keeps a key that is not stored yet from becoming that of the next change.
+    generatedSecret: (label) => new RevisionRecord(home).generatedSecret(label),
+
     withSecretsOf: async (later, earlier) => withValuesOf(later, earlier, revisionContext),
 
     hide: (value) => values.hide(value),

@@ -10,7 +10,7 @@ const copies = { to: 's3:https://example.org/shop', password: { from: 'env', var
 
 function render(cluster: string, form: 'ingress' | 'gateway' = 'ingress', guard = true): Rendered {
   const described = stackOf({
-    node: { kind: 'chain' },
+    node: { kind: 'chain', loadBalancers: { p2p: true } },
     db: { kind: 'database', image: 'db:1', ports: { sql: 5432 }, backup: { method: 'snapshot', copies } },
     api: { kind: 'service', image: 'api:1', ports: { http: 8080 }, needs: ['db', 'node'] },
     entry: { kind: 'ingress', form, host: 'shop.example.org', routes: [{ component: 'api', port: 'http' }] },

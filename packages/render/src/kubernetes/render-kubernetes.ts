@@ -35,6 +35,7 @@ import { ingressObjects } from './ingress/ingress-objects.ts'
 import { withLastVote } from './last-vote.ts'
 import { namespaceBounds, namespaceObject } from './namespace-objects.ts'
 import { networkPolicies } from './network/network-policies.ts'
+import { readerKeyObjects } from './objects/reader-key.ts'
 import { priorityClasses } from './pods/priority-classes.ts'
 import { type RunningRelease, withRunningPods } from './running-pods.ts'
 import { withWatcherRights } from './watcher-rights.ts'
@@ -164,6 +165,7 @@ function renderedComponents(described: Stack): readonly RenderedComponent[] {
       namespaceObject(stack, namespace),
       ...namespaceBounds(stack, namespace, [...objects, ...triedDeployments(stack, objects)]),
       ...priorityClasses(stack, namespace),
+      ...readerKeyObjects(stack, namespace),
       ...policiesOf(namespaceComponent),
     ],
   }

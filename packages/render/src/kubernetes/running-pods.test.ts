@@ -36,11 +36,14 @@ function podsOf(resources: readonly Resource[]): Readonly<Record<string, unknown
 }
 
 let shop: Stack
+let withDefaultEviction: Stack
 
 beforeAll(async () => {
   const [main] = await environments(join(released, 'shop.yaml'))
   if (main === undefined) throw new Error('shop.yaml has no environment')
-  shop = main
+  withDefaultEviction = main
+  shop = structuredClone(main)
+  Object.assign(Object(shop.components['cache']).config, { eviction: 'allkeys-lru' })
 })
 
 function withNode(change: object): Stack {
@@ -51,6 +54,12 @@ function withNode(change: object): Stack {
 describe.each(['ffe54f8', '452eac24'])('a release made by Windlass at %s', (commit) => {
   const running = JSON.parse(readFileSync(join(released, `${commit}.json`), 'utf8')) as RunningRelease
   const before = podsOf(running.rendered.resources)
+
+  test('replaces only the detector, which sets the new policy of its cache, if the file is the same', () => {
+    const after = podsOf(renderKubernetes({ stack: withDefaultEviction, running }).resources)
+    expect({ ...after, detector: undefined }).toEqual({ ...before, detector: undefined })
+    expect(JSON.stringify(after['detector'])).toContain('{"name":"WINDLASS_REDIS_EVICTION","value":"volatile-lru"}')
+  })
 
   test('keeps its pods and finished jobs if the description is the same', () => {
     const { resources, workloads } = renderKubernetes({ stack: shop, running })

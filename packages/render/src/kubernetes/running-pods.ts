@@ -1,3 +1,4 @@
+import { evictionOf } from '@windlass/stack/cache-eviction'
 import { nameIn } from '@windlass/stack/former-name'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
 import { canonicalJson, digestOf } from '@windlass/target/canonical-json'
@@ -43,6 +44,10 @@ export function withRunningPods<C extends RenderedComponent>(
   if (!stored.success || stored.data.target === 'local') return components
   const [storedStack, comparedStack] = withoutStoredDefaults(stored.data, stack)
   const before = new Map(render(storedStack).map((component) => [component.name, podsOf(component)]))
+  const caches = cachesWithLivePolicy(storedStack, stack)
+  if (Object.keys(caches).length > 0)
+    for (const component of render({ ...storedStack, components: { ...storedStack.components, ...caches } }))
+      if (component.name in caches) before.set(component.name, podsOf(component))
   const compared = comparedStack === stack ? components : render(comparedStack)
   const runningName = (name: string) => nameIn(stored.data, stack, name) ?? name
   const unchanged = new Set(
@@ -55,6 +60,19 @@ export function withRunningPods<C extends RenderedComponent>(
       ? keepPods(component, asRendered(resources.get(runningName(component.name)) ?? []))
       : component,
   )
+}
+
+/** Returns the stored caches whose default policy becomes volatile-lru, as if they had it. Detectors set it while they run. */
+function cachesWithLivePolicy(stored: Stack, stack: Stack): Stack['components'] {
+  const caches = Object.entries(stack.components).flatMap(([name, cache]) => {
+    const storedName = nameIn(stored, stack, name) ?? name
+    const before = stored.components[storedName]
+    if (cache.kind !== 'cache' || cache.config.eviction !== undefined || before?.kind !== 'cache') return []
+    const eviction = evictionOf(stack, name, cache)
+    if (eviction !== 'volatile-lru' || evictionOf(stored, storedName, before) === eviction) return []
+    return [[storedName, { ...before, config: { ...before.config, eviction } }] as const]
+  })
+  return Object.fromEntries(caches)
 }
 
 /**

@@ -1,4 +1,5 @@
 import { healthPaths } from '@windlass/interfaces/health'
+import { variableOfKey } from '@windlass/interfaces/process-environment'
 import { loginSource, type ReceiverConfig, type WatcherConfig } from '@windlass/interfaces/watcher-config'
 import { backupsOf, dumpSettingsIn } from '@windlass/stack/backups'
 import { checkSecretsOf } from '@windlass/stack/checked-workloads'
@@ -8,7 +9,8 @@ import { bytes } from '@windlass/stack/quantity'
 import { secretsOf } from '@windlass/stack/references'
 import type { SecretSource } from '@windlass/stack/secret'
 import type { Stack } from '@windlass/stack/stack'
-import { secretOfReceiver, type Watcher } from '@windlass/stack/watcher'
+import { detectorsReadBy, secretOfReceiver, type Watcher } from '@windlass/stack/watcher'
+import { hasReaderKey, readerKeyOfPods } from '../detector-access.ts'
 import { secretFileVariable } from '../variable-names.ts'
 import { followersIn } from '../with-followers.ts'
 
@@ -45,7 +47,7 @@ function serviceOf(stack: Stack, watcher: Watcher): ComponentOf<'service'> {
     notify,
     heartbeat,
     afterSeconds,
-    alerts,
+    alerts = [],
     repairs,
     upgrades,
     volumeUsage,
@@ -54,7 +56,8 @@ function serviceOf(stack: Stack, watcher: Watcher): ComponentOf<'service'> {
     ...shared
   } = watcher
   const { target, environment, cluster } = stack
-  const secrets: Record<string, SecretSource> = {}
+  // On one machine, the key is added to the processes.
+  const secrets = target !== 'local' && hasReaderKey(stack, watcher) ? { ...readerKeyOfPods(stack) } : {}
   const fileOf = (name: string, source: SecretSource) => {
     secrets[name] = source
     return `$${secretFileVariable(name)}`
@@ -98,7 +101,11 @@ function serviceOf(stack: Stack, watcher: Watcher): ComponentOf<'service'> {
     ),
     alerts: alerts
       .filter(({ component }) => runs(component))
-      .map(({ apiKey, ...rest }, index) => ({ ...rest, secretFile: apiKey && fileOf(`alerts-${index}`, apiKey) })),
+      .map(({ component, minSeverity = 'high', apiKey }, index) => ({
+        component,
+        minSeverity,
+        secretFile: apiKey && fileOf(`alerts-${index}`, apiKey),
+      })),
     hasFollowers: followersIn(stack).size > 0 || undefined,
     withdraw: judged.length > 0 ? judged : undefined,
     repairs: {
@@ -116,6 +123,7 @@ function serviceOf(stack: Stack, watcher: Watcher): ComponentOf<'service'> {
     kind: 'service',
     replicas: 1,
     args: [],
+    env: { ...ownAlertsVariable(stack, watcher), ...shared.env },
     config: JSON.parse(JSON.stringify(config)),
     secrets,
     front: {},
@@ -126,6 +134,16 @@ function serviceOf(stack: Stack, watcher: Watcher): ComponentOf<'service'> {
     },
     probes: { startup: probe(healthPaths.startup), ready: probe(healthPaths.ready), live: probe(healthPaths.live) },
   }
+}
+
+/**
+ * Names the detectors for which the user has chosen no severity. It is a variable, because pods keep their image, which refuses a
+ * file with a setting that it does not know.
+ */
+function ownAlertsVariable({ components }: Stack, watcher: Watcher): Readonly<Record<string, string>> {
+  const hasSeverity = (name: string) => watcher.alerts?.some((one) => one.component === name && one.minSeverity)
+  const names = detectorsReadBy(watcher, Object.entries(components)).filter((name) => !hasSeverity(name))
+  return names.length === 0 ? {} : { [variableOfKey('ownAlerts')]: JSON.stringify(names.toSorted()) }
 }
 
 /** The chains whose wrong nodes the watcher withdraws. On one machine these are all behind an ingress with health checks. */

@@ -58,22 +58,20 @@ test.each([
 })
 
 test.each([
-  [[{ component: 'detector' }], {}, ['misses a pause of `vault`']],
-  [[{ component: 'detector' }], { severity: 'low' }, ['misses the matches of `vault`']],
-  [[], {}, ['no receiver gets the matches']],
-  [[{ component: 'detector' }], { event: 'Paused()' }, []],
-  [[{ component: 'detector', minSeverity: 'high' }], {}, []],
+  [undefined, {}, ['chooses alerts about strangers, but the watcher reads none']],
+  [undefined, { ownAddresses: [{ name: 'wallet', address: `0x${'1'.repeat(40)}` }] }, []],
+  [[{ component: 'detector' }], {}, []],
 ])(
-  'a receiver without rules, with alerts %j and a monitor with %j, has the warnings %j',
-  async (alerts, monitor, texts) => {
+  'a rule for a kind of attack, with alerts %j and a detector with %j, has the errors %j',
+  async (alerts, config, errors) => {
     const loaded = await load({
-      detector: {
-        kind: 'detector',
-        sources: [{ kind: 'external-node', urls: ['http://node.invalid'] }],
-        config: { monitors: [{ name: 'vault', address: `0x${'1'.repeat(40)}`, ...monitor }] },
+      detector: { kind: 'detector', sources: [{ kind: 'external-node', urls: ['http://node.invalid'] }], config },
+      watcher: {
+        kind: 'watcher',
+        alerts,
+        notify: [{ kind: 'slack', url: secret('SLACK'), only: [{ types: ['token-drain'] }] }],
       },
-      watcher: { kind: 'watcher', alerts, notify: [{ kind: 'slack', url: secret('SLACK') }] },
     })
-    expect(loaded).toMatchObject({ warnings: texts.map((text) => ({ message: expect.stringContaining(text) })) })
+    expect(loaded.ok ? [] : loaded.problems.map(({ message }) => message)).toEqual(errors)
   },
 )

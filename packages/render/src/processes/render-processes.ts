@@ -9,6 +9,7 @@ import type { LocalBackup } from '@windlass/target/local-backup'
 import type { ProcessSet } from '@windlass/target/process-set'
 import { phases, type Rendered, type Workload } from '@windlass/target/resource'
 import { chainWorkload } from '../chain-workload.ts'
+import { hasReaderKey, readerKeyOfProcesses } from '../detector-access.ts'
 import { savingSeconds } from '../drain-seconds.ts'
 import { isEthereum } from '../ethereum-commands.ts'
 import { customChainWorkload, lastVoteOf, withCustomChains } from '../object/with-custom-chains.ts'
@@ -104,6 +105,9 @@ function partsOf(name: string, component: Component, stack: Stack, described: St
         ...withOwnSettings(body, component, { drainSeconds, ...stack.localPods?.[name] }),
         ...watchedWorkOf(described, name),
         lastVote: lastVoteOf(described, name),
+        secrets: hasReaderKey(described, described.components[name])
+          ? [...body.secrets, readerKeyOfProcesses]
+          : body.secrets,
       },
       workload: {
         ...withDuties(workload, described, name),

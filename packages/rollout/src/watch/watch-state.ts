@@ -36,6 +36,8 @@ export const watchStateSchema = z.object({
   version: z.literal(1).default(1),
   /** When the watcher first ran. */
   sinceMs: z.number(),
+  /** Set by the first watcher that sends alerts about own addresses by default. Those from before it are not news. */
+  ownAlertsSinceMs: z.number().optional(),
   /** When the watcher was last known to run; omitted after a command has stopped it. */
   aliveAtMs: z.number().optional(),
   /** Whether the watcher shut down cleanly at that time. */

@@ -14,6 +14,8 @@ export function withComponents(options: {
   readonly components: Readonly<Record<string, unknown>>
   /** Another stack, whose images are checked too. */
   readonly beside?: Stack
+  /** The components that come from a file. */
+  readonly taken?: readonly string[]
   /** Replacements of images; those of the environment are already applied. */
   readonly images?: Readonly<Record<string, string>>
   /** Base directory of relative paths. */
@@ -32,6 +34,7 @@ export function withComponents(options: {
     mayLackDigest: (image) => present.has(image),
     exists: (path) => present.has(path) || exists(path),
     components: options.components,
+    isToDeploy: (name) => options.taken?.includes(name) === true,
     omitted: [stack, beside].flatMap(omittedFrom).filter((name) => !known.has(name)),
     directory,
   })
@@ -70,7 +73,7 @@ export function takeComponents(running: Stack | undefined, wanted: Stack, names:
   const localPods = pods.length > 0 ? Object.fromEntries(pods) : undefined
   const stack = { ...(running ?? wanted), localPods }
   const taken = wanted.unwritten ? { ...stack, unwritten: wanted.unwritten } : stack
-  return withComponents({ stack: taken, components, beside: wanted })
+  return withComponents({ stack: taken, components, beside: wanted, taken: names })
 }
 
 /** Throws `STACK_COMPONENT_UNKNOWN` for a name that is not among the `known` ones. */

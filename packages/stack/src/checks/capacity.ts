@@ -1,4 +1,5 @@
 import type { Storage } from '../components/settings/workload.ts'
+import { usersOfCache } from '../derived/cache-eviction.ts'
 import type { StackFinding } from '../finding.ts'
 import { bytes, milliCpus } from '../quantity.ts'
 import { mostReplicas } from '../replicas.ts'
@@ -100,4 +101,18 @@ export const checkCaches = eachComponent(({ draft }) => {
       hint: `Raise it to at least ${neededMi}Mi, or lower config.maxMemoryMiB.`,
     })
   return findings
+})
+
+/** Reports a cache without `eviction` that a detector shares with other components. No default suits both. */
+export const checkSharedCaches = eachComponent(({ draft, system, name }) => {
+  if (draft.kind !== 'cache' || draft.config?.eviction !== undefined) return []
+  const { detectors, others } = usersOfCache(Object.fromEntries(system.drafts), name)
+  const isToDeploy = [name, ...detectors, ...others].some((one) => system.isToDeploy?.(one))
+  if (detectors.length === 0 || others.length === 0 || !isToDeploy) return []
+  return {
+    path: ['config', 'eviction'],
+    at: 'key',
+    message: `is missing, and the cache holds the labels, limits and history of \`${detectors[0]}\` beside the data of \`${others[0]}\``,
+    hint: 'Set volatile-lru, which evicts only keys that expire, or allkeys-lru, which evicts those of the detector too.',
+  }
 })

@@ -2,7 +2,14 @@ import type { StackFinding } from '../finding.ts'
 import { checkAnnouncements } from './announcements.ts'
 import { checkBackupCommands, checkBackups, checkSchedules } from './backups.ts'
 import { checkBuilds } from './builds.ts'
-import { checkAutoscaling, checkCaches, checkConfigSize, checkResources, checkVolumes } from './capacity.ts'
+import {
+  checkAutoscaling,
+  checkCaches,
+  checkConfigSize,
+  checkResources,
+  checkSharedCaches,
+  checkVolumes,
+} from './capacity.ts'
 import {
   checkChainSize,
   checkCustomChains,
@@ -13,13 +20,14 @@ import {
 } from './chains.ts'
 import { checkImages, checkWritable } from './containers.ts'
 import { checkClientVersions, checkNetworkFiles } from './ethereum.ts'
-import { checkExposure, checkRights } from './exposure.ts'
+import { checkExposure, checkPublicRoutes, checkRights } from './exposure.ts'
 import { checkFormerNames } from './former-names.ts'
 import { checkGenesis } from './genesis.ts'
 import { checkIngresses } from './ingress.ts'
 import { checkOutputs } from './job-outputs.ts'
 import { checkLocalForm, checkLocalPorts, checkVariableForms } from './local-form.ts'
 import { checkChartValues, checkManifests } from './manifests.ts'
+import { checkMonitorSources } from './monitor-sources.ts'
 import { checkObjectNames, checkPodNames, checkServiceNames } from './object-names.ts'
 import { checkCompose, checkOwnPrograms } from './own-programs.ts'
 import { checkPostgres } from './postgres.ts'
@@ -48,6 +56,8 @@ const everywhere: readonly Check[] = [
   checkValidators,
   checkWatcher,
   checkReceivers,
+  checkPublicRoutes,
+  checkMonitorSources,
   checkDetectorRules,
   checkDailyLimits,
   checkAnnouncements,
@@ -77,6 +87,7 @@ const onKubernetes: readonly Check[] = [
   checkAutoscaling,
   checkVolumes,
   checkCaches,
+  checkSharedCaches,
   checkBrokers,
   checkConsumers,
   checkBackups,

@@ -1,4 +1,5 @@
 import type { Draft } from '../draft.ts'
+import type { StackFinding } from '../finding.ts'
 import { eachComponent, type Findings, graded, type System } from './system.ts'
 
 type IngressDraft = Extract<Draft, { kind: 'ingress' }>
@@ -8,6 +9,37 @@ export const checkExposure = eachComponent(({ draft, system, name }) => {
   if (draft.kind === 'chain') return checkLoadBalancers(draft)
   return draft.kind === 'ingress' ? [checkTls(system, name, draft), checkLimits(system, draft)] : []
 })
+
+/** Reports routes to what strangers must not reach. */
+export const checkPublicRoutes = eachComponent(({ draft, system, name }) => {
+  if (draft.kind !== 'ingress') return []
+  return (draft.routes ?? []).map((route, index): Findings => {
+    const isToDeploy = system.isToDeploy?.(name) || system.isToDeploy?.(route.component)
+    const fault = isToDeploy && draft.basicAuth === undefined ? faultOfOpenRoute(route, system) : undefined
+    return fault ? { path: ['routes', index], at: 'key', ...fault } : []
+  })
+})
+
+function faultOfOpenRoute(
+  { component, port }: NonNullable<IngressDraft['routes']>[number],
+  { drafts, target }: System,
+): Pick<StackFinding, 'message' | 'hint'> | undefined {
+  const callee = drafts.get(component)
+  const orLogin = target === 'local' ? '' : ', or give the ingress `basicAuth`'
+  if (callee?.kind === 'watcher')
+    return { message: `would open the watcher \`${component}\` to everyone`, hint: 'Remove the route.' }
+  if (callee?.kind === 'detector' && (callee.apiKeys ?? []).length === 0)
+    return {
+      message: `would let everyone read and label the alerts of \`${component}\``,
+      hint: `Set its \`apiKeys\`${orLogin}.`,
+    }
+  if (callee?.kind === 'chain' && callee.client === 'windlass' && port !== 'rpc' && port !== 'ws')
+    return {
+      message: `would open the ${port} port of \`${component}\` to everyone`,
+      hint: `Route only to rpc and ws${orLogin}.`,
+    }
+  return undefined
+}
 
 function checkTls(system: System, name: string, { tls }: IngressDraft): Findings {
   if (tls !== undefined) return []

@@ -90,8 +90,6 @@ function checkConsistency(
     : []
 }
 
-type IngressDraft = Extract<Draft, { readonly kind: 'ingress' }>
-
 /** On one machine an ingress is Caddy, and what is behind it can no longer trust its callers. */
 export const checkLocalIngress = eachComponent(({ draft, system, name }) => {
   if (draft.kind !== 'ingress') return []
@@ -122,21 +120,10 @@ export const checkLocalIngress = eachComponent(({ draft, system, name }) => {
   ]
 })
 
-function checkRoute(
-  { component, port }: NonNullable<IngressDraft['routes']>[number],
-  path: Path,
-  system: System,
-): Findings {
+function checkRoute({ component }: { readonly component: string }, path: Path, system: System): Findings {
   const callee = system.drafts.get(component)
-  if (callee === undefined) return []
-  if (!('ports' in callee || callee.kind === 'compose') || callee.kind === 'watcher')
-    return refusal(path, `\`${component}\` has no ports to route to`, 'Choose another component.')
-  if (callee.kind === 'detector' && (callee.apiKeys ?? []).length === 0)
-    return refusal(path, `would let everyone read and label the alerts of \`${component}\``, 'Set its `apiKeys`.')
-  const isOwnNode = callee.kind === 'chain' && callee.client === 'windlass'
-  if (isOwnNode && port !== 'rpc' && port !== 'ws')
-    return refusal(path, `would open the ${port} port of \`${component}\` to everyone`, 'Route only to rpc and ws.')
-  return []
+  if (callee === undefined || 'ports' in callee || callee.kind === 'compose') return []
+  return refusal(path, `\`${component}\` has no ports to route to`, 'Choose another component.')
 }
 
 /** Warns once, at the first such route, of all components whose clients nothing limits. */

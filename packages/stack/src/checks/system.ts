@@ -17,6 +17,11 @@ export interface System {
   readonly mayLackDigest: (image: string) => boolean
   /** Whether a deploy can push the images that it builds; undefined for a change without a stack file. */
   readonly hasRegistry?: boolean
+  /**
+   * Whether a component is about to be deployed from the file. Some errors concern only these, because a stack may already run with
+   * them, and must still be rolled back, scaled or stopped.
+   */
+  readonly isToDeploy?: ((name: string) => boolean) | undefined
   /** Whether a file exists at a path, which may be relative to the description. */
   readonly exists: (path: string) => boolean
   /** Names of all components in the description, including disabled and invalid ones. */

@@ -30,13 +30,12 @@ function checkWithdrawals({ withdraw = [] }: WatcherDraft, system: System): Find
 }
 
 function checkAlerts({ alerts = [] }: WatcherDraft, system: System): Findings {
-  return alerts.map(({ component, apiKey }, index) =>
-    named(system, ['alerts', index, 'component'], component, (detector) => {
-      if (detector.kind !== 'detector' || detector.role === 'consumer')
-        return ['is no detector that serves an API', 'Name a detector with the role all or api.']
-      const lacksKey = apiKey === undefined && (detector.apiKeys ?? []).length > 0
-      return lacksKey ? ['requires an API key', 'Set `apiKey` here to the source of one of its keys.'] : undefined
-    }),
+  return alerts.map(({ component }, index) =>
+    named(system, ['alerts', index, 'component'], component, (detector) =>
+      detector.kind === 'detector' && detector.role !== 'consumer'
+        ? undefined
+        : ['is no detector that serves an API', 'Name a detector with the role all or api.'],
+    ),
   )
 }
 

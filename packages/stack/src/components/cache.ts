@@ -29,8 +29,8 @@ export const cacheSchema = z
         maxMemoryMiB: z.int().min(64).default(2048).describe('Memory for data; above it, Redis evicts keys'),
         eviction: z
           .enum(['allkeys-lru', 'allkeys-lfu', 'volatile-lru', 'noeviction'])
-          .default('allkeys-lru')
-          .describe('Which keys are evicted first, as a Redis policy'),
+          .optional()
+          .describe('Redis policy; volatile-lru if only detectors use it, allkeys-lru if none does, else required'),
         persistence: z.boolean().default(true).describe('Whether cached data survives a restart'),
       })
       .prefault({}),

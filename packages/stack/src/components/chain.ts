@@ -75,7 +75,12 @@ export const chainSchema = z
       .describe('Ports of the first replica; on a local target each further replica uses ports 10 higher'),
     loadBalancers: z
       .strictObject({
-        p2p: z.boolean().default(true).describe('Whether peers outside the cluster can reach the nodes'),
+        p2p: z
+          .boolean()
+          .optional()
+          .describe(
+            'Whether peers outside the cluster can reach the nodes; by default only with `peers`, several clusters or a client of Ethereum',
+          ),
         rpc: z.boolean().default(false).describe('Whether JSON-RPC is open to the outside; prefer an ingress'),
         ws: z.boolean().default(false).describe('Whether WebSocket is open to the outside; prefer an ingress'),
         publicP2pPort: tcpPortSchema.default(30303).describe('Port that outside peers dial'),

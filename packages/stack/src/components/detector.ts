@@ -143,7 +143,13 @@ export const detectorSchema = z
     checks: checksSchema,
     testPod: testPodSchema,
     resources: resourcesDefault({ cpu: '250m', memory: '512Mi' }, { cpu: '1', memory: '2Gi' }),
-    storage: storageSchema.optional(),
+    storage: storageSchema
+      .nullable()
+      .transform((storage) => storage ?? undefined)
+      .optional()
+      .describe(
+        'Volume of each replica; in a cluster 10Gi, unless it is null or there is a `cache`, `redis` or `rollout`',
+      ),
     backup: backupSchema.optional(),
     probes: probesSchema.default({
       startup: { port: 'api', path: healthPaths.startup },

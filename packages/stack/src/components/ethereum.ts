@@ -252,6 +252,7 @@ export function ethereumDefaults(written: Fields, isLocal: boolean): Fields | un
     // A node that is cut off counts its peers for half a minute more: its lag shows the trouble first.
     config: { readiness: { minPeers: written['replicas'] === 1 && !network ? 0 : 1, maxLagBlocks: 2 } },
     probes: {},
+    loadBalancers: { p2p: true },
     resources: { requests: { cpu: '2', memory: '8Gi' }, limits: { cpu: '8', memory: '24Gi' } },
     storage: { size: network?.storage ?? '50Gi' },
     pod: { drainSeconds: 300, startupSeconds: 300 },

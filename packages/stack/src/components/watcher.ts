@@ -43,8 +43,10 @@ const receiverSchema = z.discriminatedUnion('kind', [
 
 const alertsSchema = z.strictObject({
   component: z.string().describe('Name of a detector'),
-  minSeverity: severitySchema.default('high').describe('Lowest severity for the receivers without `only`'),
-  apiKey: secretSourceSchema.optional().describe('Key of a reader, if the detector has `apiKeys`'),
+  minSeverity: severitySchema
+    .optional()
+    .describe('Lowest severity for the receivers without `only`; by default `high`, and every match of a monitor'),
+  apiKey: secretSourceSchema.optional().describe('Key of a reader, instead of the generated one'),
 })
 
 const repairsSchema = z
@@ -66,7 +68,10 @@ export const watcherSchema = z
     notify: z.array(receiverSchema).max(10).default([]).describe('Receivers of messages'),
     heartbeat: secretSourceSchema.optional().describe('Address that is called every minute while the watcher works'),
     afterSeconds: z.int().min(5).max(3600).default(30).describe('How long a problem must last before it is reported'),
-    alerts: z.array(alertsSchema).default([]).describe('Detectors whose alerts go to the same receivers'),
+    alerts: z
+      .array(alertsSchema)
+      .optional()
+      .describe('Detectors whose alerts about strangers are sent too; with `[]`, no alerts are sent at all'),
     repairs: repairsSchema.prefault({}),
     upgrades: z
       .array(z.string())
@@ -91,6 +96,15 @@ export const watcherSchema = z
   .meta({ id: 'watcher' })
 
 export type Watcher = z.infer<typeof watcherSchema>
+
+/** Returns the detectors that a watcher reads: all that serve an API, unless its `alerts` is empty. */
+export function detectorsReadBy(
+  { alerts }: Pick<Partial<Watcher>, 'alerts'>,
+  components: Iterable<readonly [string, { readonly kind: string; readonly role?: string | undefined }]>,
+): string[] {
+  if (alerts?.length === 0) return []
+  return [...components].flatMap(([name, { kind, role }]) => (kind === 'detector' && role !== 'consumer' ? name : []))
+}
 
 /** The secret of a receiver, and the key that holds it. */
 export function secretOfReceiver(receiver: Watcher['notify'][number]) {

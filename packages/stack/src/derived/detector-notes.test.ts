@@ -1,20 +1,12 @@
 import { expect, test } from 'vitest'
 import { componentSchemas } from '../component.ts'
-import { evictionNotes, standbyNotes } from './detector-notes.ts'
+import { standbyNotes } from './detector-notes.ts'
 
-function stackWith(detector: object, cacheConfig: object = {}) {
+function stackWith(detector: object) {
   const sources = [{ kind: 'kafka', component: 'kafka' }]
   const consumer = componentSchemas.detector.parse({ kind: 'detector', role: 'consumer', sources, ...detector })
-  return { components: { consumer, redis: componentSchemas.cache.parse({ kind: 'cache', config: cacheConfig }) } }
+  return { components: { consumer } }
 }
-
-test('notes a cache that evicts every key only if a detector uses it', () => {
-  expect(evictionNotes(stackWith({ cache: 'redis' }))).toEqual([
-    expect.stringContaining('components.redis.config.eviction'),
-  ])
-  expect(evictionNotes(stackWith({ cache: 'redis' }, { eviction: 'volatile-lru' }))).toEqual([])
-  expect(evictionNotes(stackWith({}))).toEqual([])
-})
 
 test.each([
   [{ replicas: 4 }, 1],

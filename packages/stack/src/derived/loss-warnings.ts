@@ -47,12 +47,3 @@ export function endangeredBackups(stack: Stack): readonly string[] {
     return `The copies of ${name} stay, but their stored password is deleted. To read them, you need the value that came from ${source}.`
   })
 }
-
-/** Warns of each detector among the `restarted` components that has its alerts only in its pods. */
-export function forgottenAlerts({ target, components }: Stack, restarted: readonly string[]): readonly string[] {
-  return [...new Set(restarted)].flatMap((name) => {
-    const detector = components[name]
-    if (target === 'local' || detector?.kind !== 'detector' || detector.cache || detector.storage) return []
-    return `${name} loses its list of alerts in this restart. To keep the list, give it a \`cache\` or \`storage\`.`
-  })
-}

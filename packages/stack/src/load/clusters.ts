@@ -83,7 +83,7 @@ export function clusterFindings(description: unknown, stack: Stack): readonly St
     const finding = { path, message, hint: 'Use the name of a component in this file.', ...alternatives(name, names) }
     return names.includes(name) ? [] : [finding]
   })
-  return [...unknown, ...sharedKeys(description, stack), ...(stack.failover ? unmovable(stack) : [])]
+  return [...unknown, ...sharedKeys(description, stack), ...(stack.failover ? unmovable(description, stack) : [])]
 }
 
 /** The fields that may hold the keys with which a component signs or identifies itself. */
@@ -131,7 +131,8 @@ function sharedKeys(description: unknown, stack: Stack): readonly StackFinding[]
 }
 
 /** Reports components that would lack their data or what they need. */
-function unmovable(stack: Stack): readonly StackFinding[] {
+function unmovable(description: unknown, stack: Stack): readonly StackFinding[] {
+  const written = environmentComponents(description, stack).components
   return Object.entries(stack.components).flatMap(([name, component]): readonly StackFinding[] => {
     const place = { path: ['components', name], at: 'key' } as const
     if (!moves(stack, name))
@@ -147,7 +148,9 @@ function unmovable(stack: Stack): readonly StackFinding[] {
       const hint = 'Keep them on S3, SFTP or a REST server that every cluster reaches.'
       return [{ ...place, message: 'its copies are lost with the cluster', hint }]
     }
-    if (to !== undefined || !keepsData(component)) return []
+    // A detector learns again, so the volume that it has by default does not hold up a failover.
+    const hasDefaultVolume = component.kind === 'detector' && valueAt(written, [name, 'storage']) === undefined
+    if (to !== undefined || !keepsData(component) || hasDefaultVolume) return []
     const severity = stack.tier === 'production' ? 'error' : 'warning'
     const hint = 'Give its `backup` `copies`, or list it under `failover.replicated` if it replicates by itself.'
     return [{ ...place, severity, message: 'would start without its data after a failover', hint }]

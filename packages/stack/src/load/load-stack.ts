@@ -9,7 +9,6 @@ import { isComponentKind } from '../component.ts'
 import { nameSchema } from '../components/name.ts'
 import { localPodSchema } from '../components/settings/pod.ts'
 import { composeDescription, isComposeText } from '../compose/compose-description.ts'
-import { evictionNotes } from '../derived/detector-notes.ts'
 import { lostRecipients, mistypedRecipients, recipientWarning } from '../derived/fee-recipients.ts'
 import { unwrittenSettings } from '../derived/running-defaults.ts'
 import { savesAtStop } from '../derived/stop-time.ts'
@@ -23,6 +22,7 @@ import { adoptedImageHint, imageRepository, imagesOf } from '../references.ts'
 import { schemaFindings } from '../schema-findings.ts'
 import { type Stack, updateOrderSchema } from '../stack.ts'
 import { namesRegistry, withBuilds, writtenRegistry } from './builds.ts'
+import { withClusterDefaults } from './cluster-defaults.ts'
 import { clusterFindings, inCluster, nodesElsewhere } from './clusters.ts'
 import { environmentComponents } from './environment-components.ts'
 import { environmentFindings, environmentNames, impliedEnvironment, omittedComponents } from './environments.ts'
@@ -90,9 +90,9 @@ export async function loadStack(
   if (!source.readable) return { ok: false, problems: inFileOrder(source.problems) }
   const unnamed = options.unnamed === 'first' ? environmentNames(source.value)[0] : undefined
   const environment = options.environment ?? unnamed ?? impliedEnvironment(source.value)
-  const { stack, problems, unusedNotes } = assemble(source, environment, options)
+  const { stack, problems, notes } = assemble(source, environment, options)
   if (stack === undefined) return { ok: false, problems }
-  const omissions = { components: omittedComponents(source.value, environment), notes: unusedNotes }
+  const omissions = { components: omittedComponents(source.value, environment), notes }
   const loaded = { ok: true, stack, warnings: problems, omissions } as const
   return valueAt(source.value, ['environments', stack.environment, 'preflight'])
     ? { ...loaded, setsPreflight: true }
@@ -239,6 +239,7 @@ function assemble(source: Source, placeName: string, options: LoadOptions) {
   const { settings, target } = parsePlace(written, place)
   const name = String(valueAt(source.value, ['name']))
   const tier = tierOf(environment, settings?.tier)
+  const isNull = (...path: string[]) => valueAt(source.value, merged.placeOf(['components', ...path])) === null
   const { components, findings } = resolveComponents({
     stack: name,
     environment,
@@ -250,7 +251,8 @@ function assemble(source: Source, placeName: string, options: LoadOptions) {
     mayLackDigest: (image) => built.has(imageRepository(image)),
     hasRegistry: writtenRegistry(source.value, place) !== undefined,
     buildsBackupImage: target !== 'local' && namesRegistry(source.value, place),
-    components: keyed.components,
+    components: target === 'local' ? keyed.components : withClusterDefaults(keyed.components, { elsewhere, isNull }),
+    isToDeploy: () => !options.isOperated,
     directory: dirname(options.path),
     exists: options.exists ?? (() => true),
   })
@@ -295,9 +297,7 @@ function assemble(source: Source, placeName: string, options: LoadOptions) {
       ),
     ].map((finding) => problemOf(finding, source)),
   ])
-  const unusedNotes = unused?.notes ?? []
-  const notes = [...unusedNotes, ...(stack ? evictionNotes(stack) : [])]
-  return { stack: problems.some(isError) ? undefined : stack, problems, notes, unusedNotes }
+  return { stack: problems.some(isError) ? undefined : stack, problems, notes: unused?.notes ?? [] }
 }
 
 /**

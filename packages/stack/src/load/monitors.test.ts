@@ -13,7 +13,7 @@ const abi = [
 
 function load(monitor: object) {
   const config = { monitors: [{ name: 'vault', address, ...monitor }] }
-  const detector = { kind: 'detector', sources: [{ kind: 'blocks', path: 'mainnet-sample' }], config }
+  const detector = { kind: 'detector', sources: [{ kind: 'external-node', urls: ['http://node.invalid'] }], config }
   const files = new Map([
     ['/project/stack.json', JSON.stringify({ name: 'watch', components: { detector } })],
     ['/project/out/Vault.json', JSON.stringify({ abi })],

@@ -132,7 +132,7 @@ it('The anomaly detection has the expected settings', async () => {
   })
   expect(components['redis']).toMatchObject({
     replicas: 3,
-    config: { maxMemoryMiB: 2048, eviction: 'volatile-lru', persistence: true },
+    config: { maxMemoryMiB: 2048, persistence: true },
     storage: { size: '10Gi' },
     ports: { metrics: 9121 },
   })

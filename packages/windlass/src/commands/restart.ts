@@ -2,7 +2,6 @@ import { change } from '@windlass/rollout/change'
 import { consentsOf } from '@windlass/rollout/consent'
 import { restartIntent } from '@windlass/rollout/replica-intents'
 import { scheduleOf } from '@windlass/rollout/scheduled-jobs'
-import { forgottenAlerts } from '@windlass/stack/loss-warnings'
 import type { ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import { ignoreDamage } from '@windlass/target/record-definition'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
@@ -17,7 +16,6 @@ import { procedureOf } from '../operate/procedure.ts'
 import { startLine } from '../reporters/outcome-lines.ts'
 import { chooseReporter } from '../reporters/rollout/choose-reporter.ts'
 import { undeployedLines } from '../reporters/status-lines.ts'
-import { sayWarningLines } from '../reporters/warning-lines.ts'
 import { type Selection, selection } from './logs.ts'
 
 interface RestartFlags extends RunningFlags {
@@ -32,7 +30,6 @@ export async function restart(options: RestartFlags, context: CommandContext): P
   const { component: names, dryRun: isDryRun } = options
   await using target = await openRunningTarget(options, context, 'restart', ...names)
   const stack = target.place && (await runningStack(target.records, context.interruption.drain).catch(ignoreDamage))
-  if (stack) sayWarningLines(forgottenAlerts(stack, names.length > 0 ? names : Object.keys(stack.components)), context)
   if (stack && !isDryRun) await awaitCachePasswords(target, stack, context)
   using reporter = chooseReporter(context)
   const intent = restartIntent(names, replicaSelection, options.backup === false ? undefined : { report: reporter.say })

@@ -1,5 +1,5 @@
 import { renderKubernetes } from '@windlass/render/kubernetes/render-kubernetes'
-import { backupWarnings, endangeredBackups, forgottenAlerts } from '@windlass/stack/loss-warnings'
+import { backupWarnings, endangeredBackups } from '@windlass/stack/loss-warnings'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
 import { ownsVolumes, replacedSecrets, unmarkedSecrets } from '@windlass/target/data-warnings'
 import { outdatedGuards } from '@windlass/target/guard-warnings'
@@ -103,10 +103,4 @@ test.each([
   ['apps/v1/StatefulSet/db', { volumeClaimTemplates: [] }, false],
 ])('the volumes of %s with %j end with it: %s', (id, spec, expected) => {
   expect(ownsVolumes({ id, body: { spec } })).toBe(expected)
-})
-
-test('a restart warns of a detector that has its alerts only in its pods', () => {
-  const detector = { kind: 'detector', sources: [{ kind: 'blocks', path: 'mainnet-sample' }] }
-  const stack = stackOf({ plain: detector, stored: { ...detector, storage: { size: '1Gi' } } })
-  expect(forgottenAlerts(stack, ['plain', 'stored'])).toEqual(saying('plain loses its list of alerts'))
 })

@@ -5,7 +5,7 @@ import { lateMigrationsOf } from '@windlass/rollout/may-migrate'
 import type { Precaution } from '@windlass/rollout/release-context'
 import { type CheckedWorkload, checkedWorkloads } from '@windlass/stack/checked-workloads'
 import type { Component } from '@windlass/stack/component'
-import { backupWarnings, forgottenAlerts } from '@windlass/stack/loss-warnings'
+import { backupWarnings } from '@windlass/stack/loss-warnings'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
 import { replacedSecrets } from '@windlass/target/data-warnings'
 import { outdatedGuards, uncheckedVotes, unguardedVotes } from '@windlass/target/guard-warnings'
@@ -65,10 +65,6 @@ export function lossWarnings(stack: Stack, warn: (text: string) => void): Precau
       ...(plan.intent.kind === 'rollback' ? [] : lateMigrationWarnings({ rendered, description: stack }, restartedIds)),
       ...danglingIngresses(removed, plan.rendered.resources),
       ...outdatedGuards(plan.rendered.resources),
-      ...forgottenAlerts(
-        stack,
-        restarted.map(({ component }) => component),
-      ),
     ]
     const tell = isDryRun ? say : warn
     for (const warning of warnings) tell(warning)

@@ -100,7 +100,14 @@ async function ask<Answer>(options: {
 }): Promise<Answer> {
   const { component, schema, request } = options
   const callMs = request.method === 'POST' ? 30_000 : 8_000
-  const answer = await callReplica({ ...options, clock, ordinal: 0, port: 'api', callMs })
+  const answer = await callReplica({
+    ...options,
+    request: { ...request, needsReaderKey: true },
+    clock,
+    ordinal: 0,
+    port: 'api',
+    callMs,
+  })
   const data = answer.state === 'answered' ? schema.safeParse(jsonIn(answer.reply.body)).data : undefined
   if (data !== undefined) return data
   const why = answer.state === 'silent' ? answer.reason : `status ${answer.reply.status}`

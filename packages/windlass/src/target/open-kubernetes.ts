@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { openCluster } from '@windlass/cluster/open-cluster'
+import { readerKeyObject, readerKeySecret } from '@windlass/interfaces/reader-key'
 import { terminalOptions } from '@windlass/local/run-program'
 import { summarizedRecords } from '@windlass/rollout/release-summary'
 import type { Stack } from '@windlass/stack/stack'
@@ -13,6 +14,7 @@ import { secretVariables } from './env-files.ts'
 import { keystoreChecker } from './open-keystore.ts'
 import { deadlinesOf, inMs, type OpenedKubernetes, type Timeouts } from './opened-target.ts'
 import { secretReader } from './read-secret.ts'
+import { withReaderKey } from './with-reader-key.ts'
 
 /**
  * Includes the time to pull images, add nodes and provision volumes; a resource that cannot become ready fails long
@@ -45,6 +47,7 @@ export async function openKubernetes(
     ...target,
     deadlines: { ...clusterDeadlines, ...deadlinesOf(timeouts) },
     records,
+    call: withReaderKey(target.call, (signal) => target.secretValue(readerKeyObject(stack), readerKeySecret, signal)),
     prepare: (rendered, { code, only, ...options }) =>
       target.prepare(rendered, {
         ...options,

@@ -1,6 +1,7 @@
 import { relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { CodedError } from '@windlass/errors/coded-error'
+import { readerKeySecret } from '@windlass/interfaces/reader-key'
 import { caddyRoutes } from '@windlass/local/caddy-routes'
 import { clientResponses } from '@windlass/local/client-responses'
 import { stagedProgram, upgradeFolder } from '@windlass/local/cosmovisor'
@@ -18,6 +19,7 @@ import { type EnvFileContext, explicitVariables, foundVariables, secretVariables
 import { keystoreChecker } from './open-keystore.ts'
 import { deadlinesOf, type OpenedTarget, type Timeouts } from './opened-target.ts'
 import { secretReader } from './read-secret.ts'
+import { withReaderKey } from './with-reader-key.ts'
 
 /** Names in the `imports` of package.json; the bundled package maps them to other files. */
 const entries: Readonly<Record<string, string>> = {
@@ -48,6 +50,7 @@ export function openLocal(context: EnvFileContext, timeouts: Timeouts = {}): Loc
   return {
     ...target,
     deadlines: deadlinesOf(timeouts),
+    call: withReaderKey(target.call, () => target.generatedSecret(readerKeySecret)),
     callReference: (...request) => referenceCaller(secrets())(...request),
     isWrongPassword: (path, password) => keystoreChecker(secrets())(path, password),
     readSecret: (source) => secretReader(secrets())(source),

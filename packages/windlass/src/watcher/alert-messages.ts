@@ -15,6 +15,7 @@ import { z } from 'zod'
 export const listedAlertSchema = shownAlertSchema.extend({
   /** The time of the block that the alert is about, in seconds. */
   timestamp: z.coerce.number(),
+  scoredAtMs: z.number().optional(),
   own: z.array(z.string()).readonly().optional(),
   source: z.string().optional(),
   blockHash: z.string().nullish(),

@@ -5,7 +5,7 @@ import type { WatchEvent } from '@windlass/interfaces/watcher-report'
 import type { NewEvent } from '@windlass/rollout/watch'
 import { watchStateSchema } from '@windlass/rollout/watch-state'
 import type { Watching } from '@windlass/rollout/watcher-task'
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { type ListedAlert, messageOf } from './alert-messages.ts'
 import { detectorAlerts } from './detector-alerts.ts'
 import { Outbox } from './outbox.ts'
@@ -59,7 +59,13 @@ test('each of thousands of late matches is sent once, alone or counted, but none
     setFound() {},
     announce: (message: NewEvent) => messages.push(message),
   }
-  const watching = { watch, clock, target: { call }, config: { receivers: [{ only: pager }] }, save() {} }
+  const watching = {
+    watch,
+    clock,
+    target: { call },
+    config: { alerts: [source], receivers: [{ only: pager }] },
+    save() {},
+  }
   const task = detectorAlerts(watching as unknown as Watching, source)
   await task.run(new AbortController().signal)
   await task.run(new AbortController().signal)
@@ -84,7 +90,7 @@ test.each([
     setFound() {},
     announce: (message: NewEvent) => messages.push(message),
   }
-  const watching = { watch, clock, target: { call }, config: { receivers: [] }, save() {} }
+  const watching = { watch, clock, target: { call }, config: { alerts: [source], receivers: [] }, save() {} }
   await detectorAlerts(watching as unknown as Watching, source).run(new AbortController().signal)
   expect(messages).toHaveLength(count)
 })
@@ -110,7 +116,7 @@ test('an alert is sent at the next poll, and those beyond the budget in the next
     watch,
     clock: { ...clock, nowMs: () => nowMs },
     target: { call },
-    config: { receivers: [{ only: pager }] },
+    config: { alerts: [source], receivers: [{ only: pager }] },
     save() {},
   }
   const task = detectorAlerts(watching as unknown as Watching, source)
@@ -219,7 +225,7 @@ function followedDetector() {
     watch,
     clock: { ...clock, nowMs: () => 0 },
     target: { call },
-    config: { receivers: [] },
+    config: { alerts: [source], receivers: [] },
     save() {},
   }
   const task = detectorAlerts(watching as unknown as Watching, source)
@@ -284,4 +290,62 @@ test('a much worse match gets its own message although the budget is spent', asy
     { ...mined, hash: '0xf', isWorse: true },
   ]
   expect(await poll([...later, ...burst])).toMatchObject([{ text: expect.stringContaining('Transaction 0xf,') }])
+})
+
+describe('a watcher that names no detector', () => {
+  const nowMs = clock.nowMs()
+  const fresh = { timestamp: Math.floor(nowMs / 1_000), scoredAtMs: nowMs }
+  const theft = { ...fresh, hash: 'theft', severity: 'critical', detector: 'drained-wallet', own: ['cold'] }
+  const alerts = [
+    theft,
+    { ...theft, hash: 'of a stranger', own: undefined },
+    { ...theft, hash: 'dust', severity: 'medium', detector: 'dusting' },
+    { ...match, ...fresh, hash: 'match', severity: 'low' },
+  ]
+
+  /** Returns the alerts that reach a receiver, and the problems that the watcher finds. */
+  async function read(listed: readonly object[], options: { settings?: object; only?: Choice; status?: number } = {}) {
+    const { settings, only, status = 200 } = options
+    const call = async ({ request }: { request: CallRequest }) => {
+      const anomalies = listed.filter((one) => request.path.includes(`severity=${Object(one).severity}`))
+      return { status, body: JSON.stringify({ anomalies }) }
+    }
+    const messages: WatchEvent[] = []
+    const found: unknown[] = []
+    const resources = [{ component: 'detector', replicas: [{ ordinal: 0, readiness: { state: 'ready' } }] }]
+    const watch = {
+      state: watchStateSchema.parse({ sinceMs: 0, ownAlertsSinceMs: nowMs - 5_000 }),
+      latest: { observation: { resources } },
+      setFound: (_: string, troubles: readonly unknown[]) => found.push(...troubles),
+      announce: (message: WatchEvent) => messages.push(message),
+    }
+    const config = { alerts: [], ownAlerts: ['detector'], receivers: [{ only }], ...settings }
+    const watching = { watch, clock, target: { call }, config, words: { windlass: String }, save() {} }
+    await detectorAlerts(watching as unknown as Watching, source).run(new AbortController().signal)
+    const received = messages.filter((one) => isForReceiver(only, one, { ...config, events: [] }))
+    return { sent: received.map(({ text }) => /^Transaction (.*), severity/.exec(text)?.[1]).toSorted(), found }
+  }
+
+  test.each([
+    ['by default', {}, ['match', 'theft']],
+    ['with a rule for all that is critical', { only: [{ minSeverity: 'critical' }] satisfies Choice }, ['theft']],
+    ['with a rule for own addresses', { only: [{ own: true }] satisfies Choice }, ['dust', 'match', 'theft']],
+    ['once the detector is listed', { settings: { alerts: [source] } }, ['match', 'of a stranger', 'theft']],
+    ['with a chosen severity', { settings: { alerts: [source], ownAlerts: undefined } }, ['of a stranger', 'theft']],
+  ])('sends the right alerts %s', async (_, options, sent) => {
+    expect(await read(alerts, options)).toEqual({ sent, found: [] })
+  })
+
+  test('pages for nothing from before the upgrade, even if the detector scores it again', async () => {
+    const past = [
+      { ...theft, scoredAtMs: nowMs - 60_000 },
+      { ...theft, hash: 'scored again', timestamp: fresh.timestamp - 60 },
+      { ...match, scoredAtMs: nowMs - 60_000 },
+    ]
+    expect((await read(past)).sent).toEqual([])
+  })
+
+  test('reports a detector that refuses its key', async () => {
+    expect((await read(alerts, { status: 401 })).found).toMatchObject([{ facts: expect.stringContaining('refuses') }])
+  })
 })

@@ -3,18 +3,24 @@ import { isAtLeast, isChosen } from '@windlass/interfaces/alert-choice'
 import { maxAskedBlocks, undoneBlocksPath, undoneBlocksSchema } from '@windlass/interfaces/alert-text'
 import { jsonIn } from '@windlass/interfaces/json-text'
 import { severitySchema } from '@windlass/interfaces/severity'
-import type { WatcherConfig } from '@windlass/interfaces/watcher-config'
 import type { WatchEvent } from '@windlass/interfaces/watcher-report'
 import { serves } from '@windlass/rollout/replica-state'
+import type { Trouble } from '@windlass/rollout/troubles'
 import type { WatcherTask, Watching } from '@windlass/rollout/watcher-task'
 import { z } from 'zod'
 import { type ListedAlert, listedAlertSchema, MessageBudget, messageOf } from './alert-messages.ts'
+import { defaultRules } from './alert-sources.ts'
 import { FollowedAlerts } from './followed-alerts.ts'
 
 const pageSchema = z.object({ total: z.number().optional(), anomalies: z.array(listedAlertSchema) })
 
-export type AlertSource = WatcherConfig['alerts'][number] & { readonly key: string | undefined }
+export interface AlertSource {
+  readonly component: string
+  /** The user's key for this detector, which replaces the generated one. */
+  readonly key: string | undefined
+}
 
+const refusedKey = 'it refuses the key'
 const pollMs = 1_000
 /** After reading all alerts, the watcher rests for this many times as long, so that a flood does not keep both sides busy. */
 const restFactor = 3
@@ -33,9 +39,16 @@ const beforeStartMs = 3_600_000
  */
 export function detectorAlerts(watching: Watching, source: AlertSource): WatcherTask {
   const { watch, clock, config } = watching
-  const { component, minSeverity } = source
+  const { component } = source
   const name = `alerts of ${component}`
-  const rules = [{ minSeverity }, ...config.receivers.flatMap(({ only = [] }) => only)]
+  const chosen = config.receivers.flatMap(({ only = [] }) => only)
+  const rules = [...defaultRules(config, component), ...chosen]
+  const listing = config.alerts.find((one) => one.component === component)
+  const listedRules = listing ? [{ minSeverity: listing.minSeverity }, ...chosen] : []
+  /** Of a detector that is not listed under `alerts`, no rule gets what concerns strangers. */
+  const isWanted = (alert: ListedAlert) =>
+    isChosen(listedRules, alert) ||
+    (isChosen([{ own: true }], alert) && isChosen(rules, alert) && !isBefore(alert, watch.state.ownAlertsSinceMs))
   const severities = severitySchema.options.filter((one) => rules.some((rule) => isAtLeast(one, rule.minSeverity)))
   const followed = new FollowedAlerts(watch, component)
   let budget = new MessageBudget()
@@ -59,7 +72,8 @@ export function detectorAlerts(watching: Watching, source: AlertSource): Watcher
       const read = await readAlerts(watching, { ...source, severities }, signal)
       restsUntilMs = clock.nowMs() + restFactor * (clock.nowMs() - startedMs)
       lastNewest = typeof read === 'string' ? undefined : newest
-      watch.setFound(name, [], typeof read === 'string' ? [`not seen: the ${name}: ${read}`] : [])
+      const troubles = read === refusedKey ? [keyTrouble(watching, component)] : []
+      watch.setFound(name, troubles, typeof read === 'string' ? [`not seen: the ${name}: ${read}`] : [])
       if (typeof read === 'string') return
       // A recovery is listed as `low`, whatever the severity of its alert.
       const needsLow =
@@ -78,7 +92,7 @@ export function detectorAlerts(watching: Watching, source: AlertSource): Watcher
         own && !monitors ? state.sinceMs - beforeStartMs : Math.max(state.sinceMs, clock.nowMs() - oldestMs)
       const isNews = (alert: ListedAlert) =>
         !alert.isTest && alert.replay !== 'repeated' && (alert.isLive || alert.timestamp * 1_000 >= fromMs(alert))
-      const wanted = read.filter((alert) => alert.recovery === undefined && isNews(alert) && isChosen(rules, alert))
+      const wanted = read.filter((alert) => alert.recovery === undefined && isNews(alert) && isWanted(alert))
       const sent = new Set([...state.alerts, ...(state.listedAlerts[component] ?? []).filter(isValid)])
       const unsent = wanted.filter((alert) => ![alert.hash, keyOf(alert), markOf(alert)].some((key) => sent.has(key)))
       const deferred = new Set(unsent.filter((alert) => budget.defers(alert)))
@@ -91,6 +105,23 @@ export function detectorAlerts(watching: Watching, source: AlertSource): Watcher
       // The messages and these marks are stored together, so that a crash neither loses one nor gives it a new ID.
       if (state.lastId !== lastId) await watching.save()
     },
+  }
+}
+
+/** A detector that catches up raises alerts about earlier blocks. The time of a monitor's match may be that of a test chain. */
+function isBefore({ scoredAtMs, timestamp, isLive }: ListedAlert, atMs = 0): boolean {
+  return (scoredAtMs ?? atMs) < atMs || (!isLive && timestamp < Math.floor(atMs / 1_000))
+}
+
+/** A detector that is down is reported by itself, but one that refuses the key looks healthy while no alert is sent. */
+function keyTrouble({ words }: Watching, component: string): Trouble {
+  return {
+    key: `${component} alerts`,
+    component,
+    isCritical: false,
+    facts: `${component} refuses the key of the watcher, so its alerts reach no receiver.`,
+    likely: 'The `apiKey` under `alerts` is wrong, or the detector runs an earlier image that knows no generated key.',
+    next: words.windlass('deploy --update-images'),
   }
 }
 
@@ -171,8 +202,9 @@ async function readJson<Body>(
   const replica = resources.flatMap((one) => (one.component === component ? one.replicas : [])).find(serves)
   if (replica === undefined) return 'no replica serves'
   const headers = key === undefined ? {} : { authorization: `Bearer ${key}` }
-  const request = { method: 'GET', path, headers } as const
+  const request = { method: 'GET', path, headers, needsReaderKey: true } as const
   const answer = await callReplica({ ...watching, signal, component, ordinal: replica.ordinal, port: 'api', request })
   if (answer.state === 'silent') return answer.reason
+  if ([401, 403].includes(answer.reply.status)) return refusedKey
   return schema.safeParse(jsonIn(answer.reply.body)).data ?? `it answers with status ${answer.reply.status}`
 }

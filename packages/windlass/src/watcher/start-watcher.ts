@@ -3,7 +3,7 @@ import { hostname, uptime } from 'node:os'
 import { dirname, join } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
 import { systemClock as clock } from '@windlass/facts/clock'
-import { type Choice, isAtLeast, isChosen } from '@windlass/interfaces/alert-choice'
+import { type Choice, isChosen } from '@windlass/interfaces/alert-choice'
 import type { CommandSecret } from '@windlass/interfaces/gate-spec'
 import type { WatcherConfig } from '@windlass/interfaces/watcher-config'
 import { loginSource, withdrawalFile } from '@windlass/interfaces/watcher-config'
@@ -20,6 +20,7 @@ import {
   type WatcherTask,
   type Watching,
 } from '@windlass/rollout/watcher-task'
+import { requireApiKeys } from '@windlass/service/api-keys'
 import { addHealthRoutes } from '@windlass/service/health-routes'
 import { createHttpServer, type HttpServer } from '@windlass/service/http-server'
 import type { Logger } from '@windlass/service/logger'
@@ -29,6 +30,8 @@ import { keyCatalogue, setKeyMetrics } from '../external/key-metrics.ts'
 import { referenceCaller } from '../target/call-reference.ts'
 import { callRoute } from '../target/call-route.ts'
 import { secretReader } from '../target/read-secret.ts'
+import { withReaderKey } from '../target/with-reader-key.ts'
+import { type AlertSettings, defaultRules, readDetectors } from './alert-sources.ts'
 import { callOutside } from './call-outside.ts'
 import { type AlertSource, detectorAlerts, testMessage } from './detector-alerts.ts'
 import { backupAges, certificateAges } from './expiry-tasks.ts'
@@ -49,10 +52,11 @@ export async function startWatcher(options: {
   const { config, logger, signal } = options
   await mkdir(config.dataDir, { recursive: true })
   const { state, figures, saveState, saveFigures } = await readStoredWatch(config.dataDir, clock.nowMs())
+  if (config.ownAlerts !== undefined) state.ownAlertsSinceMs ??= clock.nowMs()
   const save = () => saveState().catch((error: unknown) => logger.warn({ err: error }, 'cannot store the state'))
   const receivers = await receiversOf(config)
   const isChosen = ({ only }: Pick<Receiver, 'only'>, message: WatchEvent) =>
-    isForReceiver(only, message, { alerts: config.alerts, events: state.events })
+    isForReceiver(only, message, { ...config, events: state.events })
   followReceivers(state, receivers, isChosen)
   const outbox = new Outbox({
     receivers,
@@ -82,12 +86,17 @@ export async function startWatcher(options: {
       if (message.type !== 'alert') void save()
     },
   })
-  const watching: Watching = { ...(await openPlace(config)), config, watch, words, clock, logger, save }
+  // The file is empty if another tool has applied the objects of the stack.
+  const readerKey = (config.readerKeyFile && (await secretIn(config.readerKeyFile))) || undefined
+  const watching: Watching = { ...(await openPlace(config, readerKey)), config, watch, words, clock, logger, save }
   const { target } = watching
   let lookedAtMs = performance.now()
   const isLooking = () => performance.now() - lookedAtMs < hangingMs
   const sources = await Promise.all(
-    config.alerts.map(async (one) => ({ ...one, key: one.secretFile && (await secretIn(one.secretFile)) })),
+    readDetectors(config).map(async (component) => {
+      const file = config.alerts.find((one) => one.component === component)?.secretFile
+      return { component, key: file && (await secretIn(file)) }
+    }),
   )
   const tasks: readonly WatcherTask[] = [
     ...releaseTasks(watching, () => {
@@ -100,7 +109,7 @@ export async function startWatcher(options: {
     certificateAges(watching),
     ...sources.map((source) => detectorAlerts(watching, source)),
   ]
-  const server = serverOf(watching, { outbox, sources, isLooking, logger, signal })
+  const server = serverOf(watching, { outbox, sources, readerKey, isLooking, logger, signal })
   await server.listen({ signal })
   const running = Promise.all(tasks.map((task) => repeat(task, watching, signal)))
   return {
@@ -165,13 +174,14 @@ function serverOf(
   parts: {
     readonly outbox: Outbox
     readonly sources: readonly AlertSource[]
+    readonly readerKey: string | undefined
     readonly isLooking: () => boolean
     readonly logger: Logger
     readonly signal: AbortSignal
   },
 ): HttpServer {
   const { config, watch } = watching
-  const { outbox, sources, isLooking, logger, signal } = parts
+  const { outbox, sources, readerKey, isLooking, logger, signal } = parts
   const server = createHttpServer({ logger, host: config.listenHost, port: config.apiPort, drainTimeoutMs: 2_000 })
   const check = (passes: boolean, reason: string) => [
     { name: 'looks', state: passes ? 'pass' : 'fail', reason } as const,
@@ -187,6 +197,9 @@ function serverOf(
     if (isOpen || /^(::ffff:)?127\.0\.0\.1$|^::1$/.test(socket.remoteAddress ?? '')) done()
     else reply.code(403).send()
   })
+  // The events quote alerts that their detector shows only with a key.
+  if (readerKey !== undefined)
+    requireApiKeys(server.app, { keys: [{ name: 'windlass', role: 'admin', key: readerKey }] })
   server.app.get(watcherPaths.report, ({ query }) => {
     const report = watch.report(spanSchema.parse(query).hours)
     return { ...report, notes: [...outbox.notes, ...report.notes] }
@@ -228,7 +241,7 @@ function serverOf(
 /** The severities of the watcher, on the scale of alerts. */
 const severities = { info: 'low', warning: 'high', critical: 'critical' } as const
 
-interface Surroundings extends Pick<WatcherConfig, 'alerts'> {
+interface Surroundings extends AlertSettings {
   /** The events so far, among which are the earlier messages of an incident. */
   readonly events: readonly WatchEvent[]
 }
@@ -237,15 +250,11 @@ interface Surroundings extends Pick<WatcherConfig, 'alerts'> {
 export function isForReceiver(
   only: Choice | undefined,
   message: WatchEvent,
-  { alerts, events }: Surroundings,
+  { events, ...settings }: Surroundings,
 ): boolean {
   const { type, severity, alert, incident } = message
-  if (only === undefined) {
-    const source = alerts.find(({ component }) => component === alert?.component)
-    return alert === undefined || isAtLeast(alert.severity, source?.minSeverity)
-  }
-  if (alert !== undefined) return isChosen(only, alert)
-  if (type === 'test') return true
+  if (alert !== undefined) return isChosen(only ?? defaultRules(settings, alert.component), alert)
+  if (only === undefined || type === 'test') return true
   if (!['problem', 'worse', 'over'].includes(type)) return isChosen(only, { type, severity: severities[severity] })
   const course = [...events.filter((event) => incident !== undefined && event.incident === incident), message]
   // If its beginning is forgotten, the incident may have been critical, and must not stay open at a pager.
@@ -282,7 +291,7 @@ export function followReceivers(
 }
 
 /** Opens the target from inside. Loads only the code for that kind of target. */
-async function openPlace(config: WatcherConfig): Promise<WatchedPlace> {
+async function openPlace(config: WatcherConfig, readerKey: string | undefined): Promise<WatchedPlace> {
   const place = await (config.cluster ? openNamespace(config.stack, config.cluster) : openHome(config))
   /** Commands find these secrets on their own machine; the watcher has a copy of each. */
   const own = <Source extends CommandSecret>(source: Source) => {
@@ -293,6 +302,7 @@ async function openPlace(config: WatcherConfig): Promise<WatchedPlace> {
   const [call, read] = [referenceCaller({}), secretReader({})]
   const target: WatchedPlace['target'] = {
     ...place.target,
+    call: withReaderKey(place.target.call, () => readerKey),
     callReference: (address, ...rest) => call(typeof address === 'string' ? address : own(address), ...rest),
     readSecret: (source) => read(own(source)),
   }

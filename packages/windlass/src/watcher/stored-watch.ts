@@ -14,7 +14,8 @@ export interface StoredWatch {
 export async function readStoredWatch(directory: string, nowMs: number): Promise<StoredWatch> {
   const stateFile = new SlotFile(join(directory, 'state'), 2 ** 19)
   const figuresFile = new SlotFile(join(directory, 'figures'), 2 ** 21)
-  const state = watchStateSchema.safeParse(await stateFile.read()).data ?? watchStateSchema.parse({ sinceMs: nowMs })
+  const stored = watchStateSchema.safeParse(await stateFile.read()).data
+  const state = stored ?? watchStateSchema.parse({ sinceMs: nowMs, ownAlertsSinceMs: 0 })
   const figures = figureRowsSchema.safeParse(await figuresFile.read()).data ?? []
   return { state, figures, saveState: () => stateFile.write(state), saveFigures: () => figuresFile.write(figures) }
 }

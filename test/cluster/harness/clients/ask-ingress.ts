@@ -18,10 +18,18 @@ export async function askIngress(options: {
   readonly host: string
   readonly path: string
   readonly body: unknown
+  /** USER:PASSWORD */
+  readonly login?: string
 }): Promise<{ readonly status: number | undefined; readonly body: string }> {
-  const { address, host, path, body } = options
+  const { address, host, path, body, login } = options
   // `fetch` would override the host header.
-  const sent = request({ host: address, path, method: 'POST', headers: { host, 'content-type': 'application/json' } })
+  const sent = request({
+    host: address,
+    path,
+    method: 'POST',
+    auth: login,
+    headers: { host, 'content-type': 'application/json' },
+  })
   sent.end(JSON.stringify(body))
   const [response] = (await once(sent, 'response')) as [IncomingMessage]
   return { status: response.statusCode, body: (await response.toArray()).join('') }
@@ -33,6 +41,7 @@ export async function askEntryUntilThere(options: {
   readonly host: string
   readonly path: string
   readonly body: unknown
+  readonly login?: string
 }): Promise<unknown> {
   const { namespace, ...asked } = options
   const ask = async () => askIngress({ address: await entryAddress(namespace), ...asked })

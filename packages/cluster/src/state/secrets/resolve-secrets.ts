@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto'
 import { CodedError } from '@windlass/errors/coded-error'
 import { type Resource, secretSourcesAnnotation } from '@windlass/target/resource'
 import { z } from 'zod'
@@ -8,6 +9,7 @@ export const secretNameAnnotation = 'windlass.dev/secret-name'
 type SecretOrigin =
   | { readonly from: 'env'; readonly variable: string }
   | { readonly from: 'file'; readonly path: string }
+  | { readonly from: 'generated' }
 
 /** A rendered Secret whose values are resolved when it is deployed. */
 interface SourcedSecret {
@@ -32,6 +34,7 @@ const secretSchema = z.looseObject({
 })
 
 const originSchema = z.string().transform((text, { addIssue }): SecretOrigin => {
+  if (text === 'generated') return { from: text }
   const [, from, where = ''] = /^(env|file) (.+)$/s.exec(text) ?? []
   if (from === 'env') return { from, variable: where }
   if (from === 'file') return { from, path: where }
@@ -50,6 +53,11 @@ export function sourcedSecrets(resources: readonly Resource[]): readonly Sourced
     const literals = Object.fromEntries(Object.entries(stringData).filter(([key]) => !(key in origins)))
     return [{ resource, name: metadata.name, origins, literals }]
   })
+}
+
+/** Whether the first deploy chooses the values of a Secret. */
+export function isGenerated({ origins }: SourcedSecret): boolean {
+  return Object.values(origins).some(({ from }) => from === 'generated')
 }
 
 /** A Secret that is named after its content. */
@@ -77,6 +85,7 @@ export function parseNamedSecret(body: unknown): NamedSecret | undefined {
 
 /** `the variable API_KEY`, `the file /run/api-key` */
 export function originInWords(origin: SecretOrigin): string {
+  if (origin.from === 'generated') return 'a generated value'
   return origin.from === 'env' ? `the variable ${origin.variable}` : `the file ${origin.path}`
 }
 
@@ -131,6 +140,7 @@ type FoundValue =
   | { readonly kind: 'missing'; readonly cause?: unknown }
 
 async function findValue(origin: SecretOrigin, places: SecretPlaces): Promise<FoundValue> {
+  if (origin.from === 'generated') return { kind: 'found', bytes: Buffer.from(randomBytes(24).toString('hex')) }
   let bytes: Uint8Array
   try {
     bytes =

@@ -155,3 +155,20 @@ test('the digest does not depend on the order of keys', async () => {
   const digest = await secretDigest('xai/api', { a: bytes('1'), b: bytes('2') })
   expect(await secretDigest('xai/api', { b: bytes('2'), a: bytes('1') })).toBe(digest)
 })
+
+test('a generated value is chosen once, and can be read back', async () => {
+  const api = new MemoryApi()
+  const annotations = { 'windlass.dev/secret-sources': '{"key":"generated"}' }
+  const body = { ...Object(secret.body), metadata: { name: 'api-secrets', annotations }, stringData: { key: '' } }
+  const deployGenerated = async () => {
+    const keeper = keeperOf(api)
+    const generated = { resources: [{ ...secret, body }], workloads: [] }
+    const { resources } = await keeper.prepare(generated, { places: places(), missing: 'refuse', signal })
+    for (const resource of resources) await keeper.write(resource, signal)
+    return { resources, value: await keeperOf(api).runningValue('api-secrets', 'key', signal) }
+  }
+  const first = await deployGenerated()
+  expect(first.value).toMatch(/^[0-9a-f]{48}$/)
+  expect(JSON.stringify(first.resources)).not.toContain(first.value)
+  expect(await deployGenerated()).toEqual(first)
+})

@@ -13,6 +13,7 @@ import { type NamespaceScope, stackLabel, stackSelector } from '../../api/owners
 import { type SecretsApi, secretsApi } from '../secrets-api.ts'
 import { readSecret, valuesOf } from './read-secret.ts'
 import {
+  isGenerated,
   originInWords,
   parseNamedSecret,
   type ResolvedSecret,
@@ -61,9 +62,14 @@ export class SecretKeeper {
     const { places, missing, isPlanned, changing, signal } = options
     const secrets = sourcedSecrets(rendered.resources)
     if (secrets.length === 0) return rendered
-    const running = missing === 'keep' ? await this.#running(signal) : new Map<string, string>()
+    const generated = secrets.filter(isGenerated).map(({ name }) => name)
+    const mayKeep = (name: string) => missing === 'keep' || generated.includes(name)
+    const inUse = secrets.some(({ name }) => mayKeep(name)) ? await this.#running(signal) : []
+    const running = new Map([...inUse].filter(([name]) => mayKeep(name)))
+    // A generated value is never replaced.
     const read = secrets.filter(
-      ({ name, resource }) => !running.has(name) || changing?.includes(resource.component) !== false,
+      ({ name, resource }) =>
+        !running.has(name) || (!generated.includes(name) && changing?.includes(resource.component) !== false),
     )
     const { resolved, problems } = await resolveSecrets(read, places)
     const isExcused = (secret: string) => running.has(secret) || (missing === 'keep' && isPlanned)
@@ -113,6 +119,12 @@ export class SecretKeeper {
     return this.#resolved.get(name)?.data
   }
 
+  /** Reads a value of the Secret in use, by the name that it was rendered with. */
+  async runningValue(name: string, key: string, signal: AbortSignal): Promise<string | undefined> {
+    const running = (await this.#running(signal)).get(name)
+    return running && valuesOf(await readSecret(this.#scope, running, signal))[key]
+  }
+
   /** Finds the matching values among those that were resolved here, and compares them with the Secrets in use. */
   async findKeys({ resources, matches, signal }: SecretQuery): Promise<readonly FoundSecretKey[]> {
     const found: FoundSecretKey[] = []
@@ -122,8 +134,7 @@ export class SecretKeeper {
       for (const [key, origin] of Object.entries(secret.origins)) {
         const value = Buffer.from(data?.[key] ?? []).toString()
         if (!matches(value)) continue
-        const running = (await this.#running(signal)).get(secret.name)
-        const isLive = running !== undefined && valuesOf(await readSecret(this.#scope, running, signal))[key] === value
+        const isLive = (await this.runningValue(secret.name, key, signal)) === value
         found.push({ holder: component, key, source: originInWords(origin), isLive })
       }
     }

@@ -3,6 +3,7 @@ import { mayFail } from '@windlass/errors/may-fail'
 import { type MonitorStatus, notAskedYet } from '@windlass/interfaces/stream-status'
 import type { FeatureSubject } from '../../read/features/feature-subject.ts'
 import { hexHeight } from '../../read/sources/block-answers.ts'
+import { tracesRemedy } from '../../read/sources/block-reader.ts'
 import { type NodeAccess, type OpenNode, openNode } from '../../read/sources/node-access.ts'
 import { chainText } from '../../read/transactions/public-chains.ts'
 import type { TransactionLog } from '../../read/transactions/transaction.ts'
@@ -21,10 +22,12 @@ const recheckMs = 15_000
 const maxWarnings = 3
 
 export const innerCallsUnseen =
-  'inner calls, such as those of a Safe or a timelock, are unseen without traces; use `callTraces: true` and a node that offers them'
+  'inner calls, such as those of a Safe or a timelock, are unseen while `callTraces` is false'
+const tracesMissing = `inner calls, such as those of a Safe or a timelock, are unseen, because its source has no traces; ${tracesRemedy}`
 
 interface SightOptions {
   readonly assets?: readonly Token[] | undefined
+  /** Only false matters: monitors of calls have traces otherwise. */
   readonly callTraces?: boolean | undefined
   /** A scan reads one chain, so a monitor of another is no mistake. It also reports missing traces by itself. */
   readonly isScan?: boolean
@@ -100,7 +103,7 @@ export class MonitorSight {
         const missing = watchesWholeAbi(watch) ? [] : views.filter((view) => !found.has(itemOf(view)))
         const suspect = views.every(concernOf) ? views : missing
         const warnings = new Set(suspect.slice(0, maxWarnings).map(concernOf))
-        if (watchesCalls(watch) && !sight.hasTraces && !this.#options.isScan) warnings.add(innerCallsUnseen)
+        if (watchesCalls(watch) && sight.hasTraces === false && this.#expectsTraces) warnings.add(tracesMissing)
         const recentMatches = views.reduce((sum, view) => sum + (view.recent?.matches ?? 0), 0)
         return {
           name: watch.name,
@@ -120,6 +123,10 @@ export class MonitorSight {
         }
       })
     })
+  }
+
+  get #expectsTraces(): boolean {
+    return this.#options.callTraces !== false && !this.#options.isScan
   }
 
   /** Returns whether a monitor should have a source of its chain, and has none. */
@@ -143,7 +150,7 @@ export class MonitorSight {
       sight.chainId = chainId ?? sight.chainId
       if (logs !== undefined) sight.hasLogs = true
       else if (input !== '0x' && !isFailed) sight.hasLogs ??= false
-      if (this.#options.callTraces) sight.hasTraces = transaction.innerCalls !== undefined
+      sight.hasTraces = transaction.innerCalls !== undefined
       if (sight.eventViews.size === 0) continue
       for (const log of logs ?? []) for (const view of sight.eventViews.get(log.address) ?? []) noteLog(view, log)
     }
@@ -177,7 +184,7 @@ export class MonitorSight {
       try {
         using node = sight.views.some(isDue) ? await openNode(access, signal) : undefined
         if (node !== undefined) await this.check(source, node, signal)
-        if (node !== undefined && this.#options.callTraces && sight.views.some(({ watch }) => watchesCalls(watch)))
+        if (node !== undefined && this.#expectsTraces && sight.views.some(({ watch }) => watchesCalls(watch)))
           sight.hasTraces ??= await offersTraces(node, signal)
         sight.unchecked = undefined
       } catch (error) {

@@ -53,6 +53,8 @@ export interface Suspects {
   withBalances(suspects: readonly Transaction[], ask: AskNode): Promise<readonly Transaction[]>
 }
 
+export const tracesRemedy = 'read a node that offers debug_traceBlockByHash, or set `callTraces: false` to do without'
+
 export interface BlockReaderOptions {
   readonly suspects?: Suspects | undefined
   readonly client: JsonRpcClient
@@ -172,7 +174,7 @@ export class BlockReader {
     return { block, problem }
   }
 
-  /** Adds the calls and payments of contracts, if the user has asked for them. */
+  /** Adds the calls and payments of contracts, if the user or a monitor asks for them. */
   async #addTraces(block: ChainBlock, { ask, attempt }: Reading): Promise<Enriched> {
     const { client, monitors, callTraces, onGap } = this.#options
     if (!callTraces) return { block }
@@ -190,7 +192,7 @@ export class BlockReader {
     // Only the first block of an outage waits for its traces, and briefly.
     if (this.#wasTraced) {
       if (problem !== undefined && !attempt.mayApproximate) throw incompleteBlock(block.number, problem)
-      onGap(`${cause}, so inner calls and coins that contracts pay are not seen`)
+      onGap(`${cause}, so inner calls and coins that contracts pay are not seen${isPruned ? '' : `; ${tracesRemedy}`}`)
     }
     this.#wasTraced = false
     return { block, problem }

@@ -117,6 +117,33 @@ test('refuses a cluster of several masters at the start', async ({ skip }) => {
   await eventually(() => expect(open()).rejects.toMatchObject({ code: 'DETECT_REDIS_CLUSTER' }))
 })
 
+test('sets the eviction policy at each connection, so that a full Redis keeps what does not expire', async ({
+  skip,
+}) => {
+  skip(noRedisServer !== undefined, noRedisServer)
+  await using server = await startRedis(['maxmemory 4mb', 'maxmemory-policy allkeys-lru', 'save ""'])
+  const config = { url: server.url, keyPrefix: '' }
+  await using other = await openRedis(config)
+  const events = { onAway: vi.fn(), onRecovery: vi.fn() }
+  await using _ = await RedisConnection.open({
+    config,
+    eviction: 'volatile-lru',
+    name: 'detector',
+    now: Date.now,
+    ...events,
+  })
+  const policy = () => other.run('answer', (redis) => redis.config('GET', 'maxmemory-policy'))
+  await expect.poll(policy).toContain('volatile-lru')
+  await other.run('forget', (redis) => redis.config('SET', 'maxmemory-policy', 'allkeys-lru'))
+  await other.run('disconnect', (redis) => redis.client('KILL', 'TYPE', 'NORMAL'))
+  await expect.poll(policy).toContain('volatile-lru')
+
+  await other.run('store', (redis) => redis.set('label', 'benign'))
+  for (let index = 0; index < 200; index++)
+    await other.run('store', (redis) => redis.set(`answer ${index}`, Buffer.alloc(50_000), 'EX', 3_600))
+  expect(await other.run('answer', (redis) => redis.get('label'))).toBe('benign')
+})
+
 test('a snapshot that would push everything else out of Redis is kept in files', async ({ skip }) => {
   skip(noRedisServer !== undefined, noRedisServer)
   await using server = await startRedis(['maxmemory 8mb', 'maxmemory-policy allkeys-lru', 'save ""'])

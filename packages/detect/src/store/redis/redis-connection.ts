@@ -14,6 +14,8 @@ const heartbeatMs = 2_000
 
 export interface RedisConnectionOptions {
   readonly config: RedisConfig
+  /** The policy to set at each connection. A server that has restarted, or a new master, may have another. */
+  readonly eviction?: string | undefined
   /** Client name that the server shows for the connection. */
   readonly name: string
   readonly now: () => number
@@ -140,7 +142,13 @@ export class RedisConnection implements AsyncDisposable {
   #noteUp(): void {
     this.#refused.clear()
     this.#state = { phase: 'up', refused: this.#refused }
-    this.#options.onRecovery()
+    const { eviction, onRecovery } = this.#options
+    onRecovery()
+    // A refusal is reported with the state.
+    if (eviction !== undefined)
+      this.run('take its eviction policy', (redis) => redis.config('SET', 'maxmemory-policy', eviction)).catch(
+        mayFail(),
+      )
   }
 
   #noteAway(error?: unknown): void {

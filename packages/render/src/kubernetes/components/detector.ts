@@ -1,14 +1,16 @@
 import type { DetectorConfig, DetectorConfigInput, DetectorSource } from '@windlass/detect/schemas/detector-config'
 import { omitEmpty } from '@windlass/interfaces/omit-empty'
+import { variableOfKey } from '@windlass/interfaces/process-environment'
+import { evictionOf } from '@windlass/stack/cache-eviction'
 import type { ComponentOf } from '@windlass/stack/component'
-import { apiAnswers, detectorAccess, outsideSource } from '../../detector-access.ts'
+import { apiAnswers, detectorAccess, hasReaderKey, outsideSource, readerKeyOfPods } from '../../detector-access.ts'
 import type { ComponentContext, ComponentObjects } from '../../object/context.ts'
 import { clientServiceOf, serviceOf } from '../../object/service-names.ts'
 import { unrenderable } from '../../unrenderable.ts'
 import { componentConfig, configFile, jsonFile } from '../objects/config-map.ts'
 import { componentSecrets, type SecretKey, secretDirectory } from '../objects/secrets.ts'
 import { componentStorage, dataDirectory } from '../objects/storage.ts'
-import { processVariables } from '../pods/main-container.ts'
+import { plainVariables, processVariables } from '../pods/main-container.ts'
 import { probeActions } from '../pods/probes.ts'
 import { brokerAccess, brokerAddresses, brokerKeys } from './broker/access.ts'
 import { cachePasswordKey, sentinelMasterName } from './cache/redis-files.ts'
@@ -31,15 +33,28 @@ export function detectorObjects(described: ComponentContext<'detector'>): Compon
     [cachePassword]: cachePasswordKey(context),
     ...brokerKeys(context),
   })
+  const secrets = hasReaderKey(context.stack, detector)
+    ? { ...detector.secrets, ...readerKeyOfPods(context.stack) }
+    : detector.secrets
   const pods = componentPods(context, {
     config: componentConfig(context, { 'config.json': jsonFile(detectorConfig(context)) }),
-    secrets: componentSecrets(context, detector.secrets, { shared }),
+    secrets: componentSecrets(context, secrets, { shared }),
     storage: storage && componentStorage(context, storage, dataDirectory),
     pod: storage === undefined ? { ...pod, writable: { ...pod.writable, data: dataDirectory } } : pod,
-    env: processVariables({ configFile, dataDirectory }),
+    env: [...processVariables({ configFile, dataDirectory }), ...cacheVariables(context)],
     probes: probeActions(detector),
   })
   return servingReplicas(context, pods, detector.role === 'consumer' ? [] : [apiAnswers(detector)])
+}
+
+/**
+ * Lets the detector set the policy of its cache, so that the cache need not restart for it. It is a variable, because pods keep their
+ * image, which refuses a file with a setting that it does not know.
+ */
+function cacheVariables({ stack, component: { cache: name = '' } }: ComponentContext<'detector'>) {
+  const cache = stack.components[name]
+  const isProtected = cache?.kind === 'cache' && evictionOf(stack, name, cache) === 'volatile-lru'
+  return plainVariables(isProtected ? { [variableOfKey('redisEviction')]: 'volatile-lru' } : {})
 }
 
 /**

@@ -172,7 +172,8 @@ describe('the outside', () => {
 
   it('may call the ports of load balancers', () => {
     const node = (loadBalancers: object) => ({ node: { kind: 'chain', loadBalancers } as const })
-    expect(edgesIn(node({}))).toContain('anyone > node: 8545 (the public load balancer of p2p)')
+    expect(edgesIn(node({}))).toEqual(['node > node: 8545 (its other replicas)'])
+    expect(edgesIn(node({ p2p: true }))).toContain('anyone > node: 8545 (the public load balancer of p2p)')
     expect(edgesIn(node({ p2p: false, rpc: true, ws: true }))).toEqual([
       'node > node: 8545 (its other replicas)',
       'anyone > node: 8546 (the public load balancer of rpc)',
@@ -286,7 +287,10 @@ describe('every pod', () => {
   })
 
   it('of Linkerd accepts calls at its proxy, but not from outside', () => {
-    const components: Components = { web: { ...web, needs: ['node'] }, node: { kind: 'chain' } }
+    const components: Components = {
+      web: { ...web, needs: ['node'] },
+      node: { kind: 'chain', loadBalancers: { p2p: true } },
+    }
     expect(edgesIn(components, 'linkerd')).toEqual([
       'node > node: 8545,4143 (its other replicas)',
       'anyone > node: 8545 (the public load balancer of p2p)',

@@ -69,7 +69,9 @@ describe('the policies of a stack', () => {
   })
 
   it('allow any caller of a public load balancer', () => {
-    expect(policiesOf({ node: { kind: 'chain' } })['shop-node']?.spec?.ingress).toContainEqual({
+    expect(
+      policiesOf({ node: { kind: 'chain', loadBalancers: { p2p: true } } })['shop-node']?.spec?.ingress,
+    ).toContainEqual({
       ports: [{ port: 8545, protocol: 'TCP' }],
     })
   })

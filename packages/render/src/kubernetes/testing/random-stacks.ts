@@ -183,6 +183,10 @@ function detector(seed: Seed, earlier: readonly Earlier[]): Described {
     ...(seed.isAutoscaled && { autoscaling: { maxReplicas: replicas + 2 } }),
     ...storage(seed),
     ...workload(seed, earlier),
+    ...(seed.portCount > 0 && {
+      secrets: { team: { from: 'existing', name: 'keys', key: 'team' } },
+      apiKeys: [{ name: 'team', role: 'reader', secret: 'team' }],
+    }),
   }
 }
 
@@ -192,6 +196,7 @@ function cache(seed: Seed, earlier: readonly Earlier[]): Described {
     kind: 'cache',
     replicas: seed.replicas < 3 ? 1 : seed.replicas,
     ports: { redis, sentinel, metrics, master },
+    config: { eviction: seed.form % 3 === 0 ? 'allkeys-lru' : 'volatile-lru' },
     ...(seed.form % 2 === 0 && { password: { from: 'external', store: 'vault', key: 'redis' } }),
     ...backup(seed),
     ...workload(seed, earlier),
@@ -233,7 +238,7 @@ function service(seed: Seed, earlier: readonly Earlier[]): Described {
 function ingress(seed: Seed, earlier: readonly Earlier[]): Described {
   const ends = earlier.flatMap(({ name, component }) => {
     if (component.kind === 'chain') return [`${name} rpc`, `${name} ws`]
-    if (component.kind === 'detector') return [`${name} api`]
+    if (component.kind === 'detector') return component.apiKeys ? [`${name} api`] : []
     if (component.kind === 'service') return Object.keys(component.ports ?? {}).map((port) => `${name} ${port}`)
     return []
   })

@@ -143,7 +143,13 @@ export async function readDetectors(
   return Promise.all(
     replicas.map(async ({ place, name, ordinal }) => {
       const get = (path: string) =>
-        callReplica({ ...options, ordinal, port, component: place.component, request: { method: 'GET', path } })
+        callReplica({
+          ...options,
+          ordinal,
+          port,
+          component: place.component,
+          request: { method: 'GET', path, needsReaderKey: true },
+        })
       const [status, metrics] = await Promise.all([get(streamStatusPath), get(metricsPath)])
       return {
         ...place,
@@ -179,7 +185,7 @@ async function askStatuses(options: AskedRelease): Promise<readonly AskedDetecto
   })
   const found = await Promise.all(
     detectors.map(async ({ component, replica: { name: replica, ordinal }, isGated }) => {
-      const request = { method: 'GET', path: streamStatusPath } as const
+      const request = { method: 'GET', path: streamStatusPath, needsReaderKey: true } as const
       const answer = await callReplica({ ...options, component, ordinal, port, request })
       const status = answer.state === 'answered' ? statusIn(answer.reply) : undefined
       return status === undefined ? [] : [{ component, replica, isGated, status }]

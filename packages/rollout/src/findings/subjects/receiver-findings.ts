@@ -25,7 +25,7 @@ export async function askWatcher(asked: AskedRelease, component: string): Promis
     .find(serves)
   if (replica === undefined) return undefined
   const get = async (path: string) => {
-    const request = { method: 'GET', path } as const
+    const request = { method: 'GET', path, needsReaderKey: true } as const
     const answer = await callReplica({ ...asked, component, ordinal: replica.ordinal, port: 'api', request })
     return answer.state === 'silent' ? undefined : jsonBody(answer.reply)
   }

@@ -46,7 +46,7 @@ export async function requireCapableWatcher(
   component: string,
   isCluster: boolean,
 ): Promise<void> {
-  const request = { method: 'GET', path: watcherPaths.upgrades } as const
+  const request = { method: 'GET', path: watcherPaths.upgrades, needsReaderKey: true } as const
   const answer = await callReplica({
     target,
     clock,

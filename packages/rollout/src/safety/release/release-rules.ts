@@ -24,6 +24,7 @@ import { lastVoteRule } from './last-vote-rule.ts'
 import { oldVersionFitsData } from './migrated-data-rule.ts'
 import { renameRule, sameStackRule } from './name-rules.ts'
 import { newChainHasAllForks, overwrittenVariables, signerVotesNeeded, unusedConsensus } from './own-node-rules.ts'
+import { peerBalancerRule } from './peer-balancer-rule.ts'
 import { placeholderRule } from './placeholder-rule.ts'
 import { programsExist } from './program-rule.ts'
 import type { Occasion, ReleaseFacts, ReleaseRule, StackRule } from './release-facts.ts'
@@ -51,6 +52,7 @@ const stackRules: readonly StackRule[] = [
   newProgramRule,
   lastVoteRule,
   addressRule,
+  peerBalancerRule,
   recipientRule,
   passwordRule,
   cachePasswordRule,

@@ -56,7 +56,8 @@ export async function servePage(options: {
   const actions = new CommandActions({ flags, context, words, records: target.records })
   const askDetector: AskDetector = ({ component, ordinal, name }, request, ended) => {
     const headers = { ...authorization, 'content-type': 'application/json' }
-    return callDetector({ target, component, ordinal, name, signal: ended, request: { ...request, headers } })
+    const sent = { ...request, headers, needsReaderKey: true }
+    return callDetector({ target, component, ordinal, name, signal: ended, request: sent })
   }
   const source = releaseSource({
     target,

@@ -53,7 +53,9 @@ export async function testAlert(
           `${receiver}: ${problem ?? (isLeftOut ? 'left out by its `only` or by `minSeverity`' : 'accepted')}`,
       ),
       ...(isUnheard
-        ? ['No receiver gets this alert. It needs one of the `webhooks`, or a watcher with `alerts` and `notify`.']
+        ? [
+            'No receiver gets this alert. It needs one of the `webhooks`, or a watcher with `notify` whose `alerts` is not empty.',
+          ]
         : []),
       ...problems.map((problem) => `A real match would be missed or late: ${problem}`),
       ...warnings.map((warning) => `warning: ${warning}`),

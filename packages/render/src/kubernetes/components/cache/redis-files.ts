@@ -1,4 +1,5 @@
 import { omitEmpty } from '@windlass/interfaces/omit-empty'
+import { evictionOf } from '@windlass/stack/cache-eviction'
 import type { ComponentOf } from '@windlass/stack/component'
 import { quorumOf } from '@windlass/stack/replicas'
 import { type ComponentContext, contextOf } from '../../../object/context.ts'
@@ -27,7 +28,7 @@ export function cacheFiles(context: ComponentContext<'cache'>): Readonly<Record<
   const { component: cache } = context
   const master = sentinelMasterName(cache)
   const files = {
-    'redis.conf': redisConf(cache),
+    'redis.conf': redisConf(context),
     ping: scriptText('ping-redis'),
     'start-redis': scriptText('start-redis'),
     'follow-password': scriptText('follow-redis-password'),
@@ -69,7 +70,8 @@ function podNames({ objectName, component }: ComponentContext<'cache'>): readonl
   return Array.from({ length: component.replicas }, (_, ordinal) => `${objectName}-${ordinal}`)
 }
 
-function redisConf({ config, ports }: ComponentOf<'cache'>): string {
+function redisConf({ stack, name, component }: ComponentContext<'cache'>): string {
+  const { config, ports } = component
   return lines(
     `port ${ports.redis}`,
     'bind * -::*',
@@ -78,7 +80,7 @@ function redisConf({ config, ports }: ComponentOf<'cache'>): string {
     'protected-mode no',
     'dir /data',
     `maxmemory ${config.maxMemoryMiB}mb`,
-    `maxmemory-policy ${config.eviction}`,
+    `maxmemory-policy ${evictionOf(stack, name, component)}`,
     ...(config.persistence
       ? ['appendonly yes', 'appendfsync everysec', 'save 900 1 300 10 60 10000']
       : ['appendonly no', 'save ""']),
