@@ -36,6 +36,13 @@ test('a job runs again only if a component that it refers to changes', () => {
   expect(after.filter((id) => before.includes(id))).toEqual([])
 })
 
+test.each([
+  [{ kind: 'chain' }, { loadBalancers: { p2p: true } }],
+  [{ kind: 'cache' }, { config: { eviction: 'allkeys-lru' } }],
+])('a job after %j is the same with the former default %j', (component, former) => {
+  expect(jobsOf({ api: { ...component, ...former }, smoke })).toEqual(jobsOf({ api: component, smoke }))
+})
+
 test('a Job has a limited number of attempts and a time limit', () => {
   const stack = stackOf({ api, migrate: { ...migrate, retries: 0, deadlineSeconds: 60 } })
   const { resources, workloads } = renderKubernetes({ stack })

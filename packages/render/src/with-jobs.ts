@@ -49,11 +49,18 @@ function withoutRenames({ formerName: _, ...component }: Component, stack: Stack
 /** Stored digests leave these values out, although they are no longer the defaults. */
 const defaultsInDigests = { retries: 3 }
 
+/** Stored descriptions have these values where a file has none. */
+const storedWhereUnset: { readonly [Kind in Component['kind']]?: Readonly<Record<string, unknown>> } = {
+  chain: { loadBalancers: { p2p: true } },
+  cache: { config: { eviction: 'allkeys-lru' } },
+}
+
 /**
  * Changes with the program and settings of a component, not with its replicas, autoscaling, resources, storage or backup.
  * Defaults are left out: with a field that a later version of Windlass adds, every job would run again.
  */
 function programDigest(component: Component): string {
+  const written = withoutDefaults(component, storedWhereUnset[component.kind] ?? {})
   const {
     replicas: _,
     autoscaling: __,
@@ -70,6 +77,6 @@ function programDigest(component: Component): string {
     testPod: _testPod,
     isDeadlineSet: _isDeadlineSet,
     ...program
-  } = withoutDefaults(component, { ...defaultsOf(component.kind), ...defaultsInDigests })
+  } = withoutDefaults(written, { ...defaultsOf(component.kind), ...defaultsInDigests })
   return digestOf(program).slice(0, 12)
 }

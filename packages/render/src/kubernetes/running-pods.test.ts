@@ -79,6 +79,13 @@ describe.each(['ffe54f8', '452eac24'])('a release made by Windlass at %s', (comm
     )
   })
 
+  test('keeps them when the load balancer for peers is given up', () => {
+    const stack = withNode({ loadBalancers: { p2p: false, rpc: false, ws: false, publicP2pPort: 30303 } })
+    const { resources } = renderKubernetes({ stack, running })
+    expect(podsOf(resources)).toEqual(before)
+    expect(resources.map(({ id }) => id)).not.toContain('v1/Service/shop-node-p2p')
+  })
+
   test('keeps them when the chain grows', () => {
     expect(podsOf(renderKubernetes({ stack: withNode({ replicas: 5 }), running }).resources)).toEqual(before)
   })

@@ -42,7 +42,7 @@ export function withRunningPods<C extends RenderedComponent>(
   const components = render(stack)
   const stored = stackSchema.safeParse(running.description)
   if (!stored.success || stored.data.target === 'local') return components
-  const [storedStack, comparedStack] = withoutStoredDefaults(stored.data, stack)
+  const [storedStack, comparedStack] = withoutStoredDefaults(withPeerBalancersOf(stack, stored.data), stack)
   const before = new Map(render(storedStack).map((component) => [component.name, podsOf(component)]))
   const caches = cachesWithLivePolicy(storedStack, stack)
   if (Object.keys(caches).length > 0)
@@ -60,6 +60,16 @@ export function withRunningPods<C extends RenderedComponent>(
       ? keepPods(component, asRendered(resources.get(runningName(component.name)) ?? []))
       : component,
   )
+}
+
+/** The load balancer for the peers of Windlass's node comes and goes without new pods, and is no reason to run a job again. */
+function withPeerBalancersOf(stack: Stack, stored: Stack): Stack {
+  const components = Object.entries(stored.components).map(([name, before]) => {
+    const chain = stack.components[nameIn(stack, stored, name) ?? name]
+    if (before.kind !== 'chain' || before.client !== 'windlass' || chain?.kind !== 'chain') return [name, before]
+    return [name, { ...before, loadBalancers: { ...before.loadBalancers, p2p: chain.loadBalancers.p2p } }]
+  })
+  return { ...stored, components: Object.fromEntries(components) }
 }
 
 /** Returns the stored caches whose default policy becomes volatile-lru, as if they had it. Detectors set it while they run. */
