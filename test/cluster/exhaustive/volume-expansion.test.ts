@@ -97,6 +97,8 @@ describe.runIf(process.env['KUBECONFIG'])('with KUBECONFIG, a volume', () => {
     place.write({ store: { storage: { size: '56Mi' }, image: missing } })
     await place.ends(3, 'deploy')
     expect((await claim()).status.capacity.storage).toBe('56Mi')
+    const template = 'jsonpath={.spec.volumeClaimTemplates[0].spec.resources.requests.storage}'
+    expect(await kubectl(place.namespace, 'get', 'statefulset/tested-store', '-o', template)).toBe('56Mi')
     expect((await claim()).metadata.uid).toBe(first.claim.metadata.uid)
     await place.ends(0, 'health')
     sized('48Mi')
