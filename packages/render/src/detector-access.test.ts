@@ -56,6 +56,16 @@ test('in a cluster, the watcher and a detector with keys share a key that only a
   expect(users[0]?.body).toMatchObject({ stringData: { 'windlass-reader-key': '' } })
 })
 
+test('pods that are kept still follow the name that a deploy gives to that key', () => {
+  const stack = stackOf({ detector })
+  const fresh = renderKubernetes({ stack })
+  const base = 'demo-windlass-reader-key'
+  const rendered: typeof fresh = JSON.parse(JSON.stringify(fresh).replaceAll(`"${base}"`, `"${base}-0123456789"`))
+  const secret = rendered.resources.find(({ id }) => id === `v1/Secret/${base}`)
+  Object(secret?.body).metadata.annotations['windlass.dev/secret-name'] = base
+  expect(renderKubernetes({ stack, running: { description: stack, rendered } })).toEqual(fresh)
+})
+
 test('a detector on a cluster gets the same configuration, and may connect to these hosts', () => {
   const { config, find } = onCluster({ detector })
   const policy = find<{ readonly spec: { readonly egress: unknown } }>('NetworkPolicy')

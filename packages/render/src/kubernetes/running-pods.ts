@@ -57,7 +57,7 @@ export function withRunningPods<C extends RenderedComponent>(
   const resources = Map.groupBy(running.rendered.resources, ({ component }) => component)
   return components.map((component) =>
     unchanged.has(component.name) && !changesDrainSeconds(stored.data, stack, component.name)
-      ? keepPods(component, asRendered(resources.get(runningName(component.name)) ?? []))
+      ? keepPods(component, asRendered(resources.get(runningName(component.name)) ?? [], running.rendered))
       : component,
   )
 }
@@ -138,10 +138,14 @@ function isPodController(object: KubernetesObject): object is PodController {
   return podControllers.has(object.kind)
 }
 
-/** Stored objects as they were rendered: a deploy names each Secret, and the Jobs that read it, after its values. */
-function asRendered(resources: Rendered['resources']): readonly KubernetesObject[] {
+/**
+ * Stored objects as they were rendered: a deploy names each Secret, and the Jobs that read it, after its values. A Secret may belong
+ * to another component of the `release`.
+ */
+function asRendered(resources: Rendered['resources'], release: Rendered): readonly KubernetesObject[] {
   const objects = resources.map(({ body }) => body as KubernetesObject)
-  const secrets = objects.flatMap(({ metadata: { name, annotations } }) => {
+  const secrets = release.resources.flatMap(({ body }) => {
+    const { name, annotations } = (body as KubernetesObject).metadata
     const base = annotations?.['windlass.dev/secret-name']
     return base === undefined ? [] : [[JSON.stringify(name), JSON.stringify(base)] as const]
   })
