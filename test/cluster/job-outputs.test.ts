@@ -23,16 +23,40 @@ const indexer = {
   env: { GIVEN: '$(contracts.address)' },
 }
 
+test('an edited job replaces its outputs only with an answer, also under a new name', async () => {
+  await using place = await CommandPlace.make({ stack: { components: { contracts, indexer } } })
+  const given = () => kubectl(place.namespace, 'get', 'deployments', '-o=jsonpath={..env[?(@.name=="GIVEN")].value}')
+  await place.ends(0, 'deploy')
+  const address = await given()
+
+  place.write({ contracts: { env: { VERSION: '2' } } })
+  expect((await place.ends(64, 'deploy')).stderr).toContain('Pass --keep-outputs to keep the outputs of contracts')
+  await place.ends(0, 'deploy', '--keep-outputs')
+  expect((await place.ends(0, 'deploy')).stdout).toContain('nothing to do')
+  expect(await given()).toBe(address)
+  expect(await kubectl(place.namespace, 'get', 'jobs', '-o=jsonpath={..succeeded}')).toBe('')
+
+  place.write({
+    contracts: { enabled: false },
+    token: { ...contracts, formerName: 'contracts', env: { VERSION: '3' } },
+    indexer: { env: { GIVEN: '$(token.address)' } },
+  })
+  await place.ends(64, 'deploy')
+  expect(await given()).toBe(address)
+  await place.ends(0, 'deploy', '--yes')
+  expect(await given()).not.toBe(address)
+})
+
 test('a rollback does not run a job with outputs again, but a restart does', { tags: 'rare' }, async () => {
   await using place = await CommandPlace.make({ stack: { components: { contracts, indexer } } })
   await place.ends(0, 'deploy')
   place.write({ contracts: running('throw new Error("no " + "funds")') })
-  expect((await place.ends(3, 'deploy')).stdout).toContain('Error: no funds')
+  expect((await place.ends(3, 'deploy', '--yes')).stdout).toContain('Error: no funds')
   place.write()
   expect((await place.ends(0, 'deploy')).stdout).toContain('nothing to do')
 
   place.write({ contracts: { env: { VERSION: '2' } } })
-  await place.ends(0, 'deploy')
+  await place.ends(0, 'deploy', '--yes')
   await place.ends(0, 'rollback')
   place.write()
   expect((await place.ends(0, 'deploy')).stdout).toContain('nothing to do')

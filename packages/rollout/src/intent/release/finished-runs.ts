@@ -63,7 +63,7 @@ async function continuesLastRun(context: TargetAccess, job: Resource, facts: Run
   return observed !== undefined || (await hasDataOfLastRun(context, last, { latest, releases }))
 }
 
-function jobOf(rendered: Rendered, component: string): Resource | undefined {
+export function jobOf(rendered: Rendered, component: string): Resource | undefined {
   return rendered.resources.find((one) => one.component === component && isJobWorkload(rendered, one.id))
 }
 

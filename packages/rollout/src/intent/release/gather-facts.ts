@@ -71,7 +71,7 @@ export async function gatherFacts(
   const isRollback = intent.kind === 'rollback'
   const runFacts = { wanted, releases, observation, forced: plannedJobs.jobs.rerunJobs }
   const finishedJobs = isRollback ? new Set<string>() : await findFinishedJobs(context, runFacts)
-  const outputFacts = { ...runFacts, target, signal, rendered, finishedJobs, keepsOutputs, revertedJobs }
+  const outputFacts = { ...runFacts, target, signal, finishedJobs, keepsOutputs, revertedJobs }
   const outputJobs = isRollback ? [] : await findOutputJobs(outputFacts)
   const adopted = new Set([
     ...adoptedResources(releases, observation),

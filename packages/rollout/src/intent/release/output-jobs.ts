@@ -1,5 +1,7 @@
 import { listed } from '@windlass/facts/node-finding'
 import { parseOutputs } from '@windlass/interfaces/job-outputs'
+import { nameIn, namesIn } from '@windlass/stack/former-name'
+import type { DescribedRelease } from '@windlass/target/holders-of'
 import type { Observation } from '@windlass/target/observation'
 import type { RerunCauses } from '@windlass/target/release-queries'
 import type { Rendered, Resource } from '@windlass/target/resource'
@@ -8,13 +10,14 @@ import type { OutputReplacement, Plan } from '../../plan/plan.ts'
 import { expectedRelease, latestRelease } from '../../records/history.ts'
 import { runsJob } from '../../records/job-runs.ts'
 import type { Release } from '../../records/release.ts'
+import { jobOf } from './finished-runs.ts'
 
 /* Decides for each job that has written outputs whether a deploy keeps or replaces them. */
 
 interface OutputFacts {
   readonly target: Pick<Target, 'jobRuns' | 'readOutputs'>
   readonly signal: AbortSignal
-  readonly rendered: Rendered
+  readonly wanted: DescribedRelease
   readonly releases: readonly Release[]
   readonly observation: Observation
   /** The ids of the jobs that must run, because what they have set up is gone. */
@@ -40,20 +43,28 @@ const shownCauses = 3
 
 /** Lists the jobs of a release that have outputs from an earlier one. */
 export async function findOutputJobs(facts: OutputFacts): Promise<readonly OutputJob[]> {
-  const { rendered } = facts
+  const { rendered } = facts.wanted
   const jobs = rendered.resources.filter(({ id }) => outputsOf(rendered, id).length > 0)
   return (await Promise.all(jobs.map((job) => judgeJob(job, facts)))).filter((job) => job !== undefined)
 }
 
 async function judgeJob(resource: Resource, facts: OutputFacts): Promise<OutputJob | undefined> {
-  const { target, rendered, releases, observation, forced, keepsOutputs } = facts
+  const { target, wanted, releases, observation, forced, keepsOutputs } = facts
+  const { rendered } = wanted
   const { id } = resource
-  const observed = observation.resources.find((one) => one.id === id)
-  const digestIn = (release: Release) => release.rendered.resources.find((one) => one.id === id)?.digest
-  const applied = observed && releases.findLast((release) => digestIn(release) === observed.digest)
-  const previous = applied ?? latestRelease(releases)
-  const outputs = previous ? outputsOf(previous.rendered, id) : []
-  if (previous === undefined || outputs.length === 0) return undefined
+  // The id of a cluster's Job changes with its content, so only the component connects its versions.
+  const versionIn = (release: Release) => {
+    const component = nameIn(namesIn(release.description), namesIn(wanted.description), resource.component)
+    return jobOf(release.rendered, component ?? resource.component)
+  }
+  const observedAs = (version: Resource | undefined) => observation.resources.find((one) => one.id === version?.id)
+  const isApplied = (version: Resource | undefined) => version && observedAs(version)?.digest === version.digest
+  const previous = releases.findLast((release) => isApplied(versionIn(release))) ?? latestRelease(releases)
+  const earlier = previous && versionIn(previous)
+  if (previous === undefined || earlier === undefined) return undefined
+  const outputs = outputsOf(previous.rendered, earlier.id)
+  if (outputs.length === 0) return undefined
+  const observed = observedAs(earlier)
   const causes = await target.jobRuns?.rerunCauses(id, {
     previous: previous.rendered.resources,
     desired: rendered.resources,
@@ -64,7 +75,7 @@ async function judgeJob(resource: Resource, facts: OutputFacts): Promise<OutputJ
     isFinished || (observed ? observed.readiness.state === 'ready' : expectedRelease(releases)?.status === 'deployed')
   const hasCompleted = target.jobRuns ? causes !== undefined && (await hasWritten(resource, outputs, facts)) : isDone
   const hasNewOutput = outputsOf(rendered, id).some((name) => !outputs.includes(name))
-  const isChanged = digestIn(previous) !== resource.digest
+  const isChanged = earlier.digest !== resource.digest
   const { files = [], settings = isChanged && hasCompleted && !isFinished ? ['its image or its settings'] : [] } =
     causes ?? {}
   const canKeep = hasCompleted && !hasNewOutput && !forced.includes(id)
