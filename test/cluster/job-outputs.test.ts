@@ -41,8 +41,10 @@ test('an edited job replaces its outputs only with an answer, also under a new n
     token: { ...contracts, formerName: 'contracts', env: { VERSION: '3' } },
     indexer: { env: { GIVEN: '$(token.address)' } },
   })
-  await place.ends(64, 'deploy')
+  expect((await place.ends(64, 'deploy')).stderr).toContain('Pass --keep-outputs to keep the outputs of token')
   expect(await given()).toBe(address)
+
+  place.write({ contracts: { env: { VERSION: '3' } } })
   await place.ends(0, 'deploy', '--yes')
   expect(await given()).not.toBe(address)
 })

@@ -5,7 +5,6 @@ import type { Rendered, Resource } from '@windlass/target/resource'
 import { expect, test } from 'vitest'
 import { reachability } from '../../packages/render/src/kubernetes/testing/reachability.ts'
 import { stackOf } from '../../packages/render/src/kubernetes/testing/stack-of.ts'
-import { mixedVersionWarnings } from '../../packages/rollout/src/intent/release/outage-warnings.ts'
 import { withPredecessors } from '../../packages/rollout/src/plan/operation-graph.ts'
 import type { Operation } from '../../packages/rollout/src/plan/plan.ts'
 import { planRelease } from '../../packages/rollout/src/plan/release/plan-release.ts'
@@ -147,24 +146,4 @@ test.each([
   const beforeWeb = withPredecessors(operations, ({ resource }) => resource === 'apps/v1/Deployment/shop-web')
   expect(beforeWeb.some(({ resource }) => resource.includes('/Ingress/'))).toBe(opensEarly)
   expect(warnings).toEqual(warns ? [expect.stringContaining('open only after the change of web')] : [])
-})
-
-test.each([
-  ['api', [expect.stringContaining('calls that need the newer version')]],
-  ['web', []],
-])('a rollback of prices and %s warns only if one calls the other', async (name, warnings) => {
-  const newer = { env: { VERSION: 'newer' } }
-  const plan = new Namespace(await render({ prices: newer, [name]: newer })).plan(await render({}))
-  const description = stackOf(Object(editedSystem(site, {})))
-  expect(mixedVersionWarnings(plan, description)).toEqual([])
-  expect(mixedVersionWarnings({ ...plan, intent: { kind: 'rollback', to: 1 } }, description)).toEqual(warnings)
-})
-
-test.each([
-  [{}, []],
-  [{ env: { VERSION: 'newer' } }, [expect.stringContaining('calls that need the newer version')]],
-])('an emergency rollback from %j warns of mixed versions only where revisions differ', async (edit, warnings) => {
-  const plan = new Namespace(await render({ prices: edit, api: edit })).plan(await render({}), [], undefined, true)
-  const description = stackOf(Object(editedSystem(site, {})))
-  expect(mixedVersionWarnings({ ...plan, intent: { kind: 'rollback', to: 1 } }, description)).toEqual(warnings)
 })

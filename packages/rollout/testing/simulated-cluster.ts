@@ -10,6 +10,7 @@ import { releaseIntent, returnTo } from '../src/intent/release-intent.ts'
 import { serves } from '../src/plan/replica-state.ts'
 import { rollbackDestination } from '../src/records/rollback-destination.ts'
 import type { RolloutEvent } from '../src/run/rollout-event.ts'
+import type { Consents } from '../src/store/consent.ts'
 import { goodBody, type SimulatedBody, simulatedResource } from './simulated-body.ts'
 import { deployOptions, stackOf, workload } from './simulated-release.ts'
 import { SimulatedTarget } from './simulated-target.ts'
@@ -28,6 +29,8 @@ export interface ClusterOptions {
   readonly statusOf: (call: ServiceCall) => number
   /** Returns further fields for the body of a version. */
   readonly bodyOf?: (component: string, version: number) => object
+  /** Returns fields that only a test pod has. A version that once started may crash on later data. */
+  readonly testPodBodyOf?: (component: string) => object
   /** Further settings of the stack. */
   readonly settings?: object
   /** Adds a quota that has no room for old and new pods together. */
@@ -106,9 +109,11 @@ export class SimulatedCluster {
     return this.#run(interruption, (context) => rollOutWith({ ...context, rendered, description }))
   }
 
-  async rollBack(number: number) {
+  async rollBack(number: number, consents?: Consents) {
     const to = rollbackDestination({ releases: await this.simulation.releases(), number })
-    return this.#run(undefined, (context) => runRelease(context, releaseIntent(returnTo(to))))
+    return this.#run(undefined, ({ description: _, ...context }) =>
+      runRelease(context, releaseIntent(returnTo(to)), { consents }),
+    )
   }
 
   #stack() {
@@ -245,7 +250,7 @@ export class SimulatedCluster {
       behaviour,
       startsWith = 'Starting',
       replicas: ordinal = 0,
-    } = pod.resource.body as SimulatedBody
+    } = { ...(pod.resource.body as SimulatedBody), ...this.#options.testPodBodyOf?.(pod.resource.component) }
     const isStarting = nowMs < pod.startedAtMs + readyAfterMs
     const ends = {
       good: { state: 'ready', reason: 'Ready', detail: '' },

@@ -93,6 +93,7 @@ export async function runAndVerify(opened: OpenChange, settings: RunSettings): P
     awaitMoment: signers.awaitMoment,
     onSharedKey: signers.onSharedKey,
     acceptsNewData: consents.has('new-data'),
+    acceptsMigratedData: consents.has('migrated-data'),
     ...settings,
   })
   await records?.stopsAfter(trace)

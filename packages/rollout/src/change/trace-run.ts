@@ -29,7 +29,7 @@ export interface RunSettings
   readonly evidence?: { readonly name: string; readonly file?: string | undefined; readonly subject?: string }
 }
 
-interface TracedRun extends RunSettings, Pick<VerifiedRun, 'awaitMoment' | 'acceptsNewData'> {
+interface TracedRun extends RunSettings, Pick<VerifiedRun, 'awaitMoment' | 'acceptsNewData' | 'acceptsMigratedData'> {
   readonly plan: CheckedPlan
   readonly before: Observation
   /** The checks of the safety rules that could not run. */

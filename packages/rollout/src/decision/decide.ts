@@ -75,6 +75,7 @@ const isRequest = ({ kind }: Case) => ['check', 'unreachable', 'unavailable', 's
 
 const because = {
   notDeploy: 'only a deploy is rolled back for a failed test request',
+  incident: 'what ran before this rollback was failing or unfinished',
   deleted: 'it failed only after the release had deleted what it drops',
   failedBefore: 'the previous release fails there too',
   unavailable: 'a 503 may be a maintenance page, or a program that is still starting',
@@ -107,7 +108,8 @@ export const decisionTable: readonly Row[] = [
   keep('noBetter', 'The previous release has failed for the same test request, and was kept', (it) => it.failedBefore && because.failedBefore),
   keep('doubt', 'A test request gets 503 after all replicas are replaced', (it) => it.kind === 'unavailable' && because.unavailable),
   keep('doubt', 'A test request gets no response after all replicas are replaced', (it) => it.kind === 'silent' && because.silent),
-  keep('noWayBack', 'A test request fails in a rollback, restart or restore', (it) => (isRequest(it) || it.kind === 'ingress') && it.change !== 'deploy' && because.notDeploy),
+  stop('noBetter', 'The earlier version fails its test in a rollback, during an outage or after an unfinished release', (it) => it.rollbackTest === 'in-incident' && because.incident),
+  keep('noWayBack', 'A test request fails at the end of a rollback, or in a restart or restore', (it) => (isRequest(it) || it.kind === 'ingress') && it.change !== 'deploy' && !it.rollbackTest && because.notDeploy),
   keep('noBetter', 'A test request fails, and the old version fails on the migrated data', (it) => isRequest(it) && (because.breaking(it) || (it.replacesWorkingService && because.oldVersion))),
   keep('noBetter', 'A test request fails, and the old version has begun to fail another, which the new one passes', (it) => isRequest(it) && because.outdated(it)),
   keep('harm', 'A test request fails, and the release has changed a node or a signer', (it) => isRequest(it) && (because.node(it) || because.signer(it))),

@@ -34,6 +34,8 @@ export interface Fault {
   readonly failedBefore?: boolean | undefined
   /** Whether all replicas of the service were crashing before the release, and nothing needs it. */
   readonly wasCrashingAlone?: boolean | undefined
+  /** It is set if the test of a rollback has found the fault, and says whether there was an outage or an unfinished release then. */
+  readonly rollbackTest?: 'while-serving' | 'in-incident' | undefined
   /** Whether it has shown only after the release had deleted what it drops. */
   readonly followsDeletion?: boolean | undefined
 }

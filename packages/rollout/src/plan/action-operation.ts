@@ -95,6 +95,7 @@ export interface RunnablePlan
       | 'halted'
       | 'resuming'
       | 'bystanders'
+      | 'followsCallers'
       | 'rerunJobs'
       | 'keptJobs'
       | 'keptStops'

@@ -201,6 +201,8 @@ export interface Plan {
   readonly bystanders?: ReadonlySet<string> | undefined
   /** The components that `set` names. Its rollback keeps to them too. */
   readonly only?: readonly string[] | undefined
+  /** The services with these ids go back after their changed callers, as long as no route fails. */
+  readonly followsCallers?: readonly string[] | undefined
   /** The warnings about data that stays behind. The result repeats them. */
   readonly leftBehind?: readonly string[]
   /** Names the fields that others have added to charts and manifests, and that stay. */

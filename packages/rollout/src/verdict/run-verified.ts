@@ -41,8 +41,8 @@ const notAwaited: CheckResult = {
 export async function runVerified(
   run: VerifiedRun,
 ): Promise<Seen & Pick<Trace, 'checks' | 'testRequests' | 'measuredUntilMs'>> {
-  await using early = new EarlyChecks(run)
-  using checks = new RunningChecks(() => early.errors.measurement())
+  await using early = new EarlyChecks(run, () => checks.hasFailingRoute())
+  using checks: RunningChecks = new RunningChecks(() => early.errors.measurement())
   const awaited = run.plan.operations.filter(({ resource }) => !run.plan.bystanders?.has(resource))
   const timeline = new ChangeTimeline(awaited, run.clock.nowMs())
   // A release that will not be undone completes its plan, and the final check reports the same failure.

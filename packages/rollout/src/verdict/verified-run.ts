@@ -50,6 +50,8 @@ export interface VerifiedRun extends RunPlanOptions {
   readonly measuredUntilMs?: number | undefined
   /** Whether a database may start on other data. */
   readonly acceptsNewData?: boolean | undefined
+  /** Whether a rollback may start a version that fails on the present data. */
+  readonly acceptsMigratedData?: boolean | undefined
   /** The state before the plan. */
   readonly before: Observation
   readonly observe?: ObserveSettings | undefined

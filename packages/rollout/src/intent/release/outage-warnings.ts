@@ -30,20 +30,6 @@ export function withOutageWarning<Draft extends Plan>(
   }
 }
 
-/** Warns if a rollback reverts a service together with one that needs it. */
-export function mixedVersionWarnings(plan: Plan, description: unknown): readonly string[] {
-  if (plan.intent.kind !== 'rollback') return []
-  const components = storedStack(description).components
-  // An emergency rollback also recreates the services that keep their revision.
-  const differs = (name: string) => plan.operations.some((one) => one.component === name && one.difference.length > 0)
-  const reverted = componentChanges(plan)
-    .filter(({ component, effect }) => effect === 'updated' && components[component]?.kind === 'service')
-    .map(({ component }) => component)
-    .filter(differs)
-  const hasCaller = reverted.some((name) => components[name]?.needs?.some((callee) => reverted.includes(callee)))
-  return hasCaller ? ['Until all services are back, calls that need the newer version of another one may fail.'] : []
-}
-
 /** Caddy closes its old listener together with the connections that it has not read yet. */
 function reloadSentences(plan: Plan): readonly string[] {
   const ingress = plan.rendered.resources.find(({ body }) => reloadsConfig(body))

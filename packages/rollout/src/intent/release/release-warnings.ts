@@ -10,7 +10,7 @@ import { arrivingKeyWarnings } from '../../safety/keys/attester-starts.ts'
 import { changedKeyWarnings } from '../../safety/keys/new-keys.ts'
 import { returnWarnings } from './abandoned-canary.ts'
 import type { GatheredFacts } from './gather-facts.ts'
-import { mixedVersionWarnings, withOutageWarning } from './outage-warnings.ts'
+import { withOutageWarning } from './outage-warnings.ts'
 import { takenBackWarnings } from './taken-back.ts'
 
 type WarningRule = (gathered: GatheredFacts, plan: Plan) => readonly string[] | Promise<readonly string[]>
@@ -26,7 +26,6 @@ const warningRules: readonly WarningRule[] = [
   ({ plannedJobs }, plan) => plannedJobs.warningsFor(plan),
   ({ isDryRun, facts }, plan) => (isDryRun ? untestedPodWarnings(plan, facts.description, facts.observation) : []),
   ({ wanted }) => unstrippedRouteWarnings(storedStack(wanted.description).components),
-  ({ wanted }, plan) => mixedVersionWarnings(plan, wanted.description),
   ({ facts }) => changedKeyWarnings(facts.situation),
   ({ facts }, plan) => arrivingKeyWarnings({ ...facts, plan }),
   ({ wanted, facts }) => impatientProbes(wanted, lastDeployed(facts.releases)),

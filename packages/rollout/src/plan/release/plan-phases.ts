@@ -27,7 +27,7 @@ interface PhaseExceptions {
 export function planPhases(
   context: PlanContext,
   { skipped, immediate }: PhaseExceptions,
-): PlanPart & { readonly stopped: ReadonlySet<string> } {
+): PlanPart & { readonly stopped: ReadonlySet<string>; readonly followsCallers: readonly string[] } {
   const workloads = new Map(context.rendered.workloads.map((workload) => [workload.resource, workload]))
   const serviceOrder = serviceOrderOf(context)
   const order = new PhaseOrder(serviceOrder)
@@ -55,7 +55,11 @@ export function planPhases(
     else order.addUnchanged(resource)
   }
   const inTurn = withServicesInTurn(context, operations, serviceOrder.services)
-  return { operations: inTurn, last: order.last, stopped: new Set(stops.keys()) }
+  const followsCallers = context.rendered.resources
+    .filter(({ id }) => context.restoresServiceFirst && serviceOrder.services.has(id))
+    .filter(({ id, component }) => !isAtFault(context, { resource: id, component }))
+    .map(({ id }) => id)
+  return { operations: inTurn, last: order.last, stopped: new Set(stops.keys()), followsCallers }
 }
 
 /** Tracks which operations a resource waits for: those of what it needs in its own phase, or else all of the phase before. */
@@ -147,7 +151,7 @@ function withChainsInTurn({ rendered, observed, restoresServiceFirst }: PlanCont
 
 /**
  * Shares scarce room among services that would change at once. The one at fault starts first, and if a quota has room for only some
- * extra pods, the others take turns.
+ * extra pods, the others take turns. In a rollback, callers get the first turns.
  */
 function withServicesInTurn(
   context: PlanContext,
@@ -166,10 +170,12 @@ function withServicesInTurn(
 
   const faulty = planned.find((one) => isServiceChange(one) && isAtFault(context, one))
   const first = withPredecessors(planned, ({ resource }) => resource === faulty?.resource)
-  const operations = [...first, ...planned.filter((one) => !first.includes(one))]
+  const lanes = Math.max(1, context.observation.roomForUpdates ?? Number.POSITIVE_INFINITY)
+  const unordered = planned.filter(isServiceChange)
+  const callersFirst = context.restoresServiceFirst && lanes < unordered.length ? unordered.toReversed() : []
+  const turns = callersFirst.flatMap((change) => withPredecessors(planned, (one) => one.resource === change.resource))
+  const operations = [...new Set([...first, ...turns, ...planned])]
   const changes = operations.filter(isServiceChange)
-  const { roomForUpdates = changes.length } = context.observation
-  const lanes = Math.max(1, roomForUpdates)
   // The scheduler places pods in the order of their creation. No service waits for more than this one request, though.
   const startsAtOnce =
     faulty && first.every(({ resource }) => resource === faulty.resource || !isInGroup(resource, 'apps', 'batch'))
@@ -186,7 +192,7 @@ function withServicesInTurn(
 /** Whether a rollback undoes a failure of this service, or it does not serve. */
 function isAtFault(
   { restoresServiceFirst, faultyComponent, observed }: PlanContext,
-  { resource, component }: Operation,
+  { resource, component }: Pick<Operation, 'resource' | 'component'>,
 ): boolean {
   if (!restoresServiceFirst) return false
   if (faultyComponent !== undefined) return component === faultyComponent

@@ -78,6 +78,7 @@ export function planRelease(options: PlanReleaseOptions): Plan {
     rendered,
     operations: withOpenNetwork(context, withServingFirst(context, planned, bystanders)),
     bystanders,
+    followsCallers: phases.followsCallers.length > 0 ? phases.followsCallers : undefined,
     only: context.only,
     rerunJobs: context.rerunJobs,
     clientSwitches: context.clientSwitches,

@@ -79,16 +79,41 @@ describe('an update', () => {
 })
 
 describe('a rollback', () => {
-  test('returns all stateless services at once', async () => {
+  test('returns a service after its changed callers, and all others at once', async () => {
     const cluster = await start()
     await cluster.deploy(2)
-    expect(await stepsOf(cluster, () => cluster.rollBack(1))).toEqual(['auth gateway payments recorder sessions'])
+    expect(await stepsOf(cluster, () => cluster.rollBack(1))).toEqual(['gateway payments recorder', 'sessions', 'auth'])
+  })
+
+  test('returns all stateless services at once while a request fails', async () => {
+    let isBroken = false
+    const cluster = await start({
+      services: { ...services, auth: { ...services.auth, checks: [{ get: '/' }] } },
+      statusOf: ({ component, version }) => (isBroken && component === 'auth' && version === 2 ? 500 : 200),
+    })
+    await cluster.deploy(2)
+    isBroken = true
+    // The others still work, and are tested first.
+    expect(await stepsOf(cluster, () => cluster.rollBack(1))).toEqual(['auth', 'gateway payments recorder sessions'])
+  })
+
+  test('under a quota with room for one pod returns the callers first', async () => {
+    const cluster = await start()
+    await cluster.deploy(2)
+    cluster.room = 1
+    const steps = await stepsOf(cluster, () => cluster.rollBack(1))
+    expect(steps).toEqual(['payments', 'recorder', 'sessions', 'gateway', 'auth'])
   })
 
   test('after a changed password of the database starts its clients only once that is back', async () => {
     const cluster = await start({ kept: [] })
     await cluster.deploy(2)
-    expect(await stepsOf(cluster, () => cluster.rollBack(1))).toEqual(['db gateway recorder sessions', 'auth payments'])
+    expect(await stepsOf(cluster, () => cluster.rollBack(1))).toEqual([
+      'db',
+      'gateway recorder',
+      'payments sessions',
+      'auth',
+    ])
   })
 
   test('with a crashed dependency starts that first, and then whatever needs it', async () => {
@@ -96,7 +121,7 @@ describe('a rollback', () => {
     await cluster.deploy(2)
     for (const ordinal of [0, 1]) cluster.simulation.world.breakReplica('apps/v1/Deployment/sessions', ordinal)
     cluster.applies.length = 0
-    expect(await stepsOf(cluster, () => cluster.rollBack(1))).toEqual(['auth gateway payments sessions', 'recorder'])
+    expect(await stepsOf(cluster, () => cluster.rollBack(1))).toEqual(['sessions', 'auth gateway payments', 'recorder'])
     expect(cluster.applies[0]).toBe('sessions 1')
   })
 

@@ -27,7 +27,7 @@ export interface ServiceOrder {
 const asFirstStart: ServiceOrder = { services: new Set(), unphased: new Map(), passesBy: () => false }
 
 /**
- * A rollback returns all stateless services at once. With `updateOrder: phases`, a deploy updates those of one phase together.
+ * A rollback can return all stateless services at once. With `updateOrder: phases`, a deploy updates those of one phase together.
  * Either way, a service still waits for one that it needs and that does not keep serving meanwhile.
  */
 export function serviceOrderOf(context: PlanContext): ServiceOrder {

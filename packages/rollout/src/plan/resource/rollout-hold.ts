@@ -1,6 +1,7 @@
 import type { Observation } from '@windlass/target/observation'
-import type { Rendered, Resource } from '@windlass/target/resource'
+import type { Resource } from '@windlass/target/resource'
 import { defaultProgressDeadlineSeconds, objectBody } from '@windlass/target/resource-body'
+import type { Plan } from '../plan.ts'
 import { serves } from '../replica-state.ts'
 
 /** Whether applying a Deployment makes its controller replace pods that serve. */
@@ -10,9 +11,12 @@ export function replacesServingPods({ id }: Resource, { resources, differences }
   return observed?.replicas.some((one) => serves(one) && (restarts || one.digest !== observed.digest)) ?? false
 }
 
-/** Whether a canary compares the versions of a workload. */
-export function hasCanary({ workloads }: Rendered, { id }: Resource): boolean {
-  return workloads.some(({ resource, trial }) => resource === id && trial)
+/** What a plan wants to run, and why. */
+export type PlannedRelease = Pick<Plan, 'rendered'> & { readonly intent?: Plan['intent'] | undefined }
+
+/** Whether a canary compares the versions of a workload. A rollback has none. */
+export function hasCanary({ rendered, intent }: PlannedRelease, { id }: Resource): boolean {
+  return intent?.kind !== 'rollback' && rendered.workloads.some(({ resource, trial }) => resource === id && trial)
 }
 
 /** Returns the `spec` of a Deployment as the files have it, and as it will be with the fields of others. */

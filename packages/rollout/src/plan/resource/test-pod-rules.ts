@@ -10,10 +10,14 @@ import { objectBody } from '@windlass/target/resource-body'
 import { isKind, objectName } from '@windlass/target/resource-id'
 import { migratorsOf } from '../data/may-migrate.ts'
 import type { Plan } from '../plan.ts'
-import { hasCanary, replacesServingPods, whyNoOldPodStays, whyNotHeld } from './rollout-hold.ts'
+import { hasCanary, type PlannedRelease, replacesServingPods, whyNoOldPodStays, whyNotHeld } from './rollout-hold.ts'
 
-/** Whether a deploy gives a new template to a Deployment that serves, and its user has chosen neither a canary nor `testPod: false`. */
-export function wantsTestPod(release: DescribedRelease, resource: Resource, observation: Observation): boolean {
+/** Whether a release gives a new template to a Deployment that serves, and its user has chosen neither a canary nor `testPod: false`. */
+export function wantsTestPod(
+  release: DescribedRelease & PlannedRelease,
+  resource: Resource,
+  observation: Observation,
+): boolean {
   const { id, component, digest } = resource
   const difference = observation.differences?.find((one) => one.id === id)
   const isApplied = observation.resources.some((one) => one.id === id && one.digest === digest)
@@ -22,7 +26,7 @@ export function wantsTestPod(release: DescribedRelease, resource: Resource, obse
     isKind(id, 'Deployment') &&
     changesTemplate &&
     replacesServingPods(resource, observation) &&
-    !hasCanary(release.rendered, resource) &&
+    !hasCanary(release, resource) &&
     storedStack(release.description).components[component]?.testPod !== false
   )
 }

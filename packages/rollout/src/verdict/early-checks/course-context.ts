@@ -15,6 +15,8 @@ export interface CourseContext {
   requestsFor(workload: Resource): Promise<readonly ReplicaRequest[]>
   /** Whether the old version is broken already, so that the release must go forward at once. */
   hasOldVersionFailed(): boolean
+  /** Whether a route that the plan affects is failing, or one of its workloads was down when it began. */
+  hasOutage(): boolean
   onStale(stale: Unverified): void
   /** Ends the plan. */
   fail(failed: FailedResult): void

@@ -1,23 +1,28 @@
 import { describeError } from '@windlass/errors/describe-error'
 import { mayFail } from '@windlass/errors/may-fail'
 import type { Unverified } from '@windlass/facts/gate-state'
+import type { Resource } from '@windlass/target/resource'
 import type { AnyOperation } from '../../plan/action-operation.ts'
+import { workloadsOf } from '../../plan/workloads.ts'
+import { isDead } from '../../routes/ask-routes.ts'
 import { isServedBy, type ReplicaRequest, unchangedRequests } from '../../routes/replica-requests.ts'
 import { hasTestRequests, serviceRequests } from '../../routes/test-request.ts'
 import type { RolloutEvent } from '../../run/rollout-event.ts'
 import type { OperationTurn } from '../../run/run-plan.ts'
 import type { FailedResult } from '../final-checks/final-check.ts'
-import { descriptionOf, isDeploy, type VerifiedRun } from '../verified-run.ts'
+import { descriptionOf, isDeploy, reachOf, type VerifiedRun } from '../verified-run.ts'
+import { CallersFirst } from './callers-first.ts'
 import type { CourseContext } from './course-context.ts'
 import { DataContinuity } from './data-continuity.ts'
 import { FirstPodErrors } from './first-pod-errors.ts'
 import { FirstReplica } from './first-replica.ts'
 import { OldVersionChecks } from './old-version.ts'
 import { isReadinessGate, PendingChanges } from './pending-changes.ts'
+import { isTestedRollback, isWorthTesting } from './rollback-test.ts'
 import { StageChecks } from './stage-checks.ts'
 
 /**
- * Checks a deploy while its plan runs: the data of each database, the old version after each migration, and the new version of each workload
+ * Checks a release while its plan runs: the data of each database, the old version after each migration, and the new version of each workload
  * before its old replicas go, or else before the next phase. These checks can only stop a release. The final ones decide whether it is verified.
  */
 export class EarlyChecks implements AsyncDisposable {
@@ -33,21 +38,28 @@ export class EarlyChecks implements AsyncDisposable {
   readonly #stop = new AbortController()
   readonly #pending: PendingChanges
   readonly #stages: StageChecks
+  readonly #callersFirst: CallersFirst
+  readonly #hasOutage: () => boolean
   /** Whether the run replaces a version with which the new one can be compared. */
   readonly #compares: boolean
   /** The first replicas of the workloads that the plan has reached, by the id of the workload. */
   readonly #firstReplicas = new Map<string, FirstReplica>()
+  /** The requests of each workload, by its id. */
+  readonly #workloadRequests = new Map<string, Promise<readonly ReplicaRequest[]>>()
   #requests: Promise<readonly ReplicaRequest[]> | undefined
 
-  constructor(run: VerifiedRun) {
+  constructor(run: VerifiedRun, hasFailingRoute: () => boolean) {
     const { plan, previous, signal, lost = signal } = run
-    const isUpdate = isDeploy(run) && previous !== undefined && plan.ends !== 'applied'
+    const isUpdate = (isDeploy(run) || isTestedRollback(run)) && previous !== undefined && plan.ends !== 'applied'
     const hasRequests = isUpdate && hasTestRequests(plan.rendered, descriptionOf(run))
     this.#compares = hasRequests || (isUpdate && serviceRequests(descriptionOf(run)).length > 0)
     this.#run = { ...run, signal: AbortSignal.any([signal, lost, this.#stop.signal]) }
     this.#pending = new PendingChanges(run)
     this.data = new DataContinuity(this.#run)
-    this.oldVersion = hasRequests ? new OldVersionChecks(run) : undefined
+    this.oldVersion = hasRequests && isDeploy(run) ? new OldVersionChecks(run) : undefined
+    const wasDown = !isDeploy(run) && changesDeadWorkload(run)
+    this.#hasOutage = () => wasDown || hasFailingRoute()
+    this.#callersFirst = new CallersFirst(this.#courseContext())
     this.#stages = new StageChecks(this.#courseContext(), (id) => this.#firstReplicas.get(id)?.hasPassed === true)
   }
 
@@ -58,6 +70,7 @@ export class EarlyChecks implements AsyncDisposable {
 
   follow(event: RolloutEvent): void {
     if (event.type === 'operation-started') this.#pending.start(event.operation)
+    if (event.type === 'operation-failed') this.#callersFirst.giveUp()
     const operation = event.type === 'operation-finished' ? this.#pending.finish(event.operation) : undefined
     if (operation && isReadinessGate(operation) && this.data.covers(operation.resource)) this.#compareData(operation)
   }
@@ -85,9 +98,14 @@ export class EarlyChecks implements AsyncDisposable {
     await this.data.before(operation)
     const hasFinished = (job: string) => this.#pending.hasFinished(job)
     if (isChange) await this.oldVersion?.before(operation, hasFinished, signal)
-    await this.#firstReplicaOf(operation)?.before(operation, turn)
+    const postpone: OperationTurn['postpone'] = (postponement) => {
+      this.#callersFirst.giveUp()
+      return turn.postpone(postponement)
+    }
+    await this.#firstReplicaOf(operation)?.before(operation, { ...turn, postpone })
+    await this.#callersFirst.before(operation, turn)
     signal.throwIfAborted()
-    if (isChange && this.#compares) await this.#stages.askOldVersion(operation, signal)
+    if (isChange && this.#compares && isDeploy(this.#run)) await this.#stages.askOldVersion(operation, signal)
   }
 
   /** Repeats the comparison of a workload on one machine while its first new replica has clients. */
@@ -121,25 +139,45 @@ export class EarlyChecks implements AsyncDisposable {
   }
 
   #courseContext(): CourseContext {
-    const { rendered } = this.#run.plan
     return {
       run: this.#run,
       pending: this.#pending,
       errors: this.errors,
-      requestsFor: async (workload) => (await this.#allRequests()).filter((one) => isServedBy(one, workload, rendered)),
+      requestsFor: (workload) => this.#requestsFor(workload),
+      hasOutage: this.#hasOutage,
       hasOldVersionFailed: () => this.oldVersion?.hasFailed === true,
       onStale: (stale) => this.staleFollowers.push(stale),
       fail: (failed) => this.fail(failed),
     }
   }
 
+  #requestsFor(workload: Resource): Promise<readonly ReplicaRequest[]> {
+    const run = this.#run
+    const find = async () => {
+      const tests = (await this.#allRequests()).filter((one) => isServedBy(one, workload, run.plan.rendered))
+      return isDeploy(run) || (await isWorthTesting(run, workload, tests)) ? tests : []
+    }
+    const requests = this.#workloadRequests.get(workload.id) ?? find()
+    this.#workloadRequests.set(workload.id, requests)
+    return requests
+  }
+
   async #allRequests(): Promise<readonly ReplicaRequest[]> {
     const run = this.#run
     if (!this.#compares || run.previous === undefined) return []
-    const { rendered } = run.plan
-    const releases = { old: run.previous, next: { rendered, description: descriptionOf(run) } }
+    const next = { rendered: run.plan.rendered, description: descriptionOf(run) }
+    // A rollback sends the running version the checks of its destination.
+    const running = { ...(run.unfinished?.[0] ?? run.previous), description: next.description }
+    const releases = { old: isDeploy(run) ? run.previous : running, next }
     // Routes that cannot be read must not hold up a release. The final checks report them.
     this.#requests ??= unchangedRequests(run, run.before, releases).catch(mayFail({ fallback: [] }))
     return this.#requests
   }
+}
+
+function changesDeadWorkload(run: VerifiedRun): boolean {
+  const reach = reachOf(run)
+  return workloadsOf(run.plan.rendered).some(
+    ({ component, isJob }) => !isJob && reach.changes(component) && isDead(component, run.before),
+  )
 }

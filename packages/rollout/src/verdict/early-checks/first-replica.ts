@@ -8,10 +8,11 @@ import { serves } from '../../plan/replica-state.ts'
 import { hasCanary, replacesServingPods, whyNotHeld } from '../../plan/resource/rollout-hold.ts'
 import type { OperationTurn } from '../../run/run-plan.ts'
 import type { FailedResult } from '../final-checks/final-check.ts'
-import type { VerifiedRun } from '../verified-run.ts'
+import { isDeploy, type VerifiedRun } from '../verified-run.ts'
 import { awaitCatchUp, mustCatchUp } from './catch-up.ts'
 import { type Comparison, type ComparisonResult, compareReplicas } from './compare-replicas.ts'
 import type { CourseContext } from './course-context.ts'
+import { asFailedRollback, isIncident, testEarlierVersion } from './rollback-test.ts'
 import { testFirst } from './test-first.ts'
 import { checkUnderTraffic } from './under-traffic.ts'
 import { findReplicaPair } from './version-pair.ts'
@@ -23,6 +24,8 @@ type Moment = 'operation' | 'observation'
 interface Turn {
   readonly kind: AnyOperation['kind']
   readonly signal: AbortSignal
+  /** This is missing if the operation does not wait for the course. */
+  readonly postpone?: OperationTurn['postpone']
 }
 
 /** Lets the first new replica of a workload prove its version before the old replicas go. */
@@ -55,13 +58,12 @@ export class FirstReplica {
     let turn = yield 'operation'
     while ((await this.#hold(turn)) === 'starting') turn = yield 'operation'
     const run = { ...this.#context.run, signal: turn.signal }
-    const comparison = await this.#comparison()
+    const comparison = await this.#comparison(turn)
 
     // Catch up, and compare: the new replica must reach the height of an old one, and pass the same requests.
-    const result = await pending.whileHeld(workload, async () => {
-      const stalled = mustCatchUp(run, workload) ? await awaitCatchUp(run, workload, this.#context.onStale) : undefined
-      return stalled ?? (comparison && compareReplicas(run, workload, comparison))
-    })
+    const catchUp = () => awaitCatchUp(run, workload, this.#context.onStale)
+    const stalled = mustCatchUp(run, workload) ? await pending.whileHeld(workload, catchUp) : undefined
+    const result = stalled ?? (comparison && (await this.#compare(comparison, turn)))
     if (result && !this.#accepts(result)) return
 
     // Admit: on one machine, it gets clients. A Deployment goes on to replace its pods.
@@ -75,9 +77,8 @@ export class FirstReplica {
 
   /** Delays an operation on the workload until the course lets it run. */
   async before({ kind }: AnyOperation, turn: OperationTurn): Promise<void> {
-    const { signal } = turn
     if (this.#isDeployment) return this.#beforeDeploymentStep(kind, turn)
-    if (kind === 'apply' || kind === 'replace-replica') await this.#reach('operation', { kind, signal })
+    if (kind === 'apply' || kind === 'replace-replica') await this.#reach('operation', { ...turn, kind })
   }
 
   /** Runs the last part of the course, if the replica has been admitted. */
@@ -172,13 +173,26 @@ export class FirstReplica {
   }
 
   /** Returns what to compare, unless the old version is no measure, or the new one may need a change that has yet to come. */
-  async #comparison(): Promise<Comparison | undefined> {
-    const { pending, errors, requestsFor, hasOldVersionFailed } = this.#context
+  async #comparison({ postpone }: Turn): Promise<Comparison | undefined> {
+    const { run, pending, errors, requestsFor, hasOldVersionFailed } = this.#context
     const workload = this.#workload
     const tests = await requestsFor(workload)
-    if (tests.length === 0 || hasOldVersionFailed() || pending.awaitsCallee(workload)) return undefined
-    const findPair = (run: VerifiedRun) => findReplicaPair(run, workload)
+    // The callees of a rollback go back last, so the comparison is repeated after them instead.
+    const isTooEarly = pending.awaitsCallee(workload) && (isDeploy(run) || postpone === undefined)
+    if (tests.length === 0 || hasOldVersionFailed() || isTooEarly) return undefined
+    const findPair = (comparing: VerifiedRun) => findReplicaPair(comparing, workload)
     return { tests, findPair, errors, awaitsOthers: () => pending.mayAwaitOtherUpdate(workload) }
+  }
+
+  async #compare(comparison: Comparison, { signal, postpone }: Turn): Promise<ComparisonResult> {
+    const course = this.#context
+    const workload = this.#workload
+    const run = { ...course.run, signal }
+    const test = () => course.pending.whileHeld(workload, () => compareReplicas(run, workload, comparison))
+    if (isDeploy(run)) return test()
+    if (postpone) return testEarlierVersion(course, workload, { test, postpone })
+    const result = await test()
+    return result.state === 'failed' ? asFailedRollback(result, isIncident(course)) : result
   }
 
   async #admit(signal: AbortSignal): Promise<void> {
@@ -188,7 +202,7 @@ export class FirstReplica {
 }
 
 function canHold({ plan, before }: VerifiedRun, deployment: Resource): boolean {
-  const isCompared = hasCanary(plan.rendered, deployment)
+  const isCompared = hasCanary(plan, deployment)
   return !isCompared && replacesServingPods(deployment, before) && whyNotHeld(deployment, before) === undefined
 }
 

@@ -47,7 +47,7 @@ export class PendingChanges {
   }
 
   /** Runs a task during which the update of a workload waits for others. */
-  async whileWaiting({ id }: Resource, task: () => Promise<void>): Promise<void> {
+  async whileWaiting({ id }: Pick<Resource, 'id'>, task: () => Promise<void>): Promise<void> {
     this.#waiting.add(id)
     await task()
     this.#waiting.delete(id)

@@ -1,14 +1,14 @@
-import { phases, type Resource } from '@windlass/target/resource'
-import type { AnyOperation } from '../../plan/action-operation.ts'
+import type { Resource } from '@windlass/target/resource'
 import { noTestPodNote, wantsTestPod, whyNoTestPod } from '../../plan/resource/test-pod-rules.ts'
-import { provesWork } from '../../routes/route-history.ts'
 import type { OperationTurn } from '../../run/run-plan.ts'
-import { descriptionOf, mayWait, reachOf } from '../verified-run.ts'
+import { descriptionOf, isDeploy, mayWait } from '../verified-run.ts'
 import type { ComparisonResult } from './compare-replicas.ts'
 import type { CourseContext } from './course-context.ts'
 import { isReadinessGate } from './pending-changes.ts'
+import { postponementOf } from './postponement.ts'
+import { testEarlierVersion } from './rollback-test.ts'
 import { runTestPod, type TestPodContext, type TestPodResult } from './test-pod.ts'
-import { observeWorkload, oldVersionAmong } from './version-pair.ts'
+import { runningVersionWorks } from './version-pair.ts'
 
 /** A test pod that is evicted gets this many successors. */
 const mostSuccessors = 2
@@ -26,7 +26,7 @@ export async function testFirst(
   const run = { ...course.run, signal: turn.signal }
   const { target, plan, before, clock, emit } = run
   const { testPods } = target
-  const release = { rendered: plan.rendered, description: descriptionOf(run) }
+  const release = { rendered: plan.rendered, description: descriptionOf(run), intent: plan.intent }
   const gate = plan.operations.find((one) => one.resource === deployment.id && isReadinessGate(one))
   const tests = testPods && wantsTestPod(release, deployment, before) ? await requestsFor(deployment) : []
   if (!testPods || !gate || tests.length === 0 || !mayWait(run)) return { state: 'undecided' }
@@ -42,15 +42,22 @@ export async function testFirst(
     whyNoTestPod(release, deployment, before) ??
     (hasOldVersionFailed() ? 'the old version fails on the migrated data' : undefined) ??
     pending.whyTestedLast(deployment) ??
-    ((await hasOldVersionProof(context)) ? undefined : 'no test request shows that its old version works')
+    ((await runningVersionWorks(run, deployment, tests))
+      ? undefined
+      : 'no test request shows that its old version works')
   if (obstacle !== undefined) return untested(obstacle)
+
+  if (!isDeploy(run)) {
+    const result = await testEarlierVersion(course, deployment, { ...turn, test: repeatableTest(context) })
+    return 'reason' in result ? untested(result.reason) : result
+  }
 
   const callees = pending.calleesToReplace(deployment)
   let result = await testWithRetries(context)
   if (result.state === 'failed' && result.fault.kind === 'check' && callees.length > 0) {
     say(`${deployment.component} may need the new version of ${callees.join(', ')}, so it is tested again at the end`)
     await testPods.remove({ name: result.pod, signal: turn.signal })
-    await pending.whileWaiting(deployment, () => turn.postpone(postponementOf(context)))
+    await pending.whileWaiting(deployment, () => turn.postpone(postponementOf(run, deployment)))
     // A canary follows all phases.
     const [later] = pending.calleesToReplace(deployment)
     if (later !== undefined) return untested(`it calls ${later}, which is replaced after it`)
@@ -59,17 +66,14 @@ export async function testFirst(
   return 'reason' in result ? untested(result.reason) : result
 }
 
-/** Whether the old version passes a check, or answers a default request with 2xx. Otherwise a second copy may do harm, and proves little. */
-async function hasOldVersionProof({ run, deployment, tests }: TestPodContext): Promise<boolean> {
-  const old = oldVersionAmong(run, deployment.id, (await observeWorkload(run, deployment.id))?.replicas)
-  const proves = async () => {
-    const results = await Promise.all(
-      tests.map(async (test) => old && provesWork({ ...test, ...(await old.ask(test)) })),
-    )
-    return results.includes(true)
+/** Returns a test that first deletes the pod of its own last failure. */
+function repeatableTest(context: TestPodContext): () => Promise<TestPodResult> {
+  let last: TestPodResult | undefined
+  return async () => {
+    if (last?.state === 'failed') await context.testPods.remove({ name: last.pod, signal: context.run.signal })
+    last = await testWithRetries(context)
+    return last
   }
-  // A stray error must not cost the release its test.
-  return (await proves()) || proves()
 }
 
 /** Runs a test pod, and another one if it is lost, or if other workloads of the plan have taken its room. */
@@ -81,17 +85,4 @@ async function testWithRetries(context: TestPodContext): Promise<TestPodResult> 
   for (let successors = 0; result.state === 'lost' && successors < mostSuccessors; successors++)
     result = await runTestPod(context)
   return result
-}
-
-/** Lets the later phases go ahead of a Deployment, except for whatever needs it. A callee is resumed before its callers. */
-function postponementOf({ run, deployment }: TestPodContext): Parameters<OperationTurn['postpone']>[0] {
-  const { id, component } = deployment
-  const dependents = new Set([id])
-  for (const needed of dependents)
-    for (const one of run.plan.rendered.resources) if (one.needs.includes(needed)) dependents.add(one.id)
-  const isOfComponent = ({ phase }: AnyOperation) => phases.some((one) => one === phase)
-  return {
-    mustWait: (operation) => dependents.has(operation.resource) || !isOfComponent(operation),
-    rank: reachOf(run).dependenciesOf({ component, backends: [component] }).length,
-  }
 }

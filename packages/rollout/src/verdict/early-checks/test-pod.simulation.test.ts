@@ -89,7 +89,7 @@ test.each([
   expect(notesOf(cluster)).toEqual([expect.stringContaining(`gets no test pod, because ${reason}.`)])
 })
 
-test('`testPod: false` holds the rollout, and a rollback needs neither', async () => {
+test('`testPod: false` holds the rollout, and a rollback gets a test pod too', async () => {
   const off = await startApi(works, { testPod: false })
   await off.deploy(2)
   expect(off).toMatchObject({ started: [], holds: ['api'] })
@@ -97,7 +97,7 @@ test('`testPod: false` holds the rollout, and a rollback needs neither', async (
   const cluster = await startApi(works)
   await cluster.deploy(2)
   expect(await cluster.rollBack(1)).toMatchObject(verified)
-  expect(cluster).toMatchObject({ started: ['api-test-0'], holds: [], applies: ['api 2', 'api 1'] })
+  expect(cluster).toMatchObject({ started: ['api-test-0', 'api-test-1'], holds: [], applies: ['api 2', 'api 1'] })
 })
 
 test('an evicted test pod gets a successor, and the rollout is held if all of them are evicted', async () => {

@@ -1,11 +1,12 @@
 import type { ObservedReplica, ObservedResource } from '@windlass/target/observation'
-import type { Resource } from '@windlass/target/resource'
+import type { Rendered, Resource } from '@windlass/target/resource'
 import { isProcessSet } from '@windlass/target/resource-id'
 import { serves } from '../../plan/replica-state.ts'
 import type { Judgement } from '../../routes/judge-response.ts'
 import { askReplica, type ReplicaRequest } from '../../routes/replica-requests.ts'
+import { provesWork } from '../../routes/route-history.ts'
 import { isEvicted, isOnItsWay, movesOffLostMachine } from '../replicas/evictions.ts'
-import type { VerifiedRun } from '../verified-run.ts'
+import { isDeploy, type VerifiedRun } from '../verified-run.ts'
 
 /** One side of a comparison. */
 export interface Version {
@@ -35,16 +36,35 @@ export async function observeWorkload(
   return resources.find((one) => one.id === id)
 }
 
-/** Chooses a serving replica to stand for the old version, if possible one of the last deployed release. */
+/** Chooses a serving replica to stand for the version that the plan replaces, if possible one of the last deployed release. */
 export function oldVersionAmong(
   run: VerifiedRun,
   id: string,
   replicas: readonly ObservedReplica[] = [],
 ): Version | undefined {
-  const oldDigest = run.previous?.rendered.resources.find((one) => one.id === id)?.digest
+  const digestIn = (rendered: Rendered | undefined) => rendered?.resources.find((one) => one.id === id)?.digest
   const serving = replicas.filter(serves)
-  const old = serving.find(({ digest }) => digest === oldDigest) ?? serving[0]
-  return old && { title: `the old ${old.name} passes`, ask: (test) => askReplica(run, test, old) }
+  const replaced = serving.filter(({ digest }) => digest !== digestIn(run.plan.rendered))
+  const old = replaced.find(({ digest }) => digest === digestIn(run.previous?.rendered)) ?? replaced[0] ?? serving[0]
+  const role = isDeploy(run) ? 'old' : 'running'
+  return old && { title: `the ${role} ${old.name} passes`, ask: (test) => askReplica(run, test, old) }
+}
+
+/** Whether the running version passes a check, or answers a default request with 2xx. Otherwise a second copy may do harm, and proves little. */
+export async function runningVersionWorks(
+  run: VerifiedRun,
+  { id }: Resource,
+  tests: readonly ReplicaRequest[],
+): Promise<boolean> {
+  const old = oldVersionAmong(run, id, (await observeWorkload(run, id))?.replicas)
+  const proves = async () => {
+    const results = await Promise.all(
+      tests.map(async (test) => old && provesWork({ ...test, ...(await old.ask(test)) })),
+    )
+    return results.includes(true)
+  }
+  // A stray error must not cost the release its test.
+  return (await proves()) || proves()
 }
 
 export function newVersion(run: VerifiedRun, replica: ObservedReplica, role = 'new replica'): VersionPair['next'] {

@@ -42,6 +42,8 @@ export interface FinalCheck {
 export interface StartedCheck extends Partial<Disposable> {
   /** Sees each event of the plan. */
   follow?(event: RolloutEvent): void
+  /** Whether clients get errors on a route that the plan affects. */
+  hasFailingRoute?(): boolean
   /** Judges the completed plan. `finalState` observes the target once for all checks. */
   finish(finalState: () => Promise<Observation>): Promise<readonly CheckResult[]>
   /** Stores what `finish` has seen, unless that has ended the change. */

@@ -31,6 +31,10 @@ export class RunningChecks implements Disposable {
     for (const started of this.#started.values()) started.follow?.(event)
   }
 
+  hasFailingRoute(): boolean {
+    return this.#started.values().some((started) => started.hasFailingRoute?.())
+  }
+
   /** Yields the results of one check after the other, so that a failure need not wait for the rest. */
   async *finish(finalState: () => Promise<Observation>): AsyncGenerator<readonly CheckResult[]> {
     for (const [check, started] of this.#started) {

@@ -150,6 +150,15 @@ class RouteGate implements StartedCheck {
     this.#client?.follow(event)
   }
 
+  /** A single error while the plan runs may be chance. The requests before it were repeated already. */
+  hasFailingRoute(): boolean {
+    const fails = (asked: AskedRoute) => (isFailure(asked) && this.#hasClients(asked)) || deadServiceOf(asked)
+    return (
+      this.#before.results.values().some((asked) => fails(asked) && this.#isAffected(asked)) ||
+      this.#sampled.some((id) => this.#samples.since(id, 0).filter(isFailure).length > 1)
+    )
+  }
+
   async finish(): Promise<readonly CheckResult[]> {
     const { target, plan, before } = this.#run
     this.#planEnded.abort()
