@@ -3,20 +3,18 @@
  * the same objects to another namespace. `COMPONENTS` is a pattern that selects some components, and `STEPS` some of the later steps.
  */
 import { randomUUID } from 'node:crypto'
-import { readFile, writeFile } from 'node:fs/promises'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { parse } from 'yaml'
 import { renderStack } from '../packages/render/src/render-stack.ts'
 import { loadStack } from '../packages/stack/src/load/load-stack.ts'
 import { phases, type Resource } from '../packages/target/src/resource.ts'
 import { awaitServed, requestsDuring, traefikAddress } from './measure/constant-client.ts'
+import { lucidText, stackName } from './measure/lucid-stack.ts'
 import { runProgram } from './measure/run-program.ts'
 import { type Benchmark, programOf } from './measure/version.ts'
 
 /** This is the default. Given as `--observe`, it applies to a first deploy too. */
 const observationSeconds = 20
-const stackName = 'lucid-bench'
-const selected = new RegExp(process.env['COMPONENTS'] ?? '')
 const selectedSteps = new RegExp(process.env['STEPS'] ?? '')
 
 /** How a release differs from the template and from the release before it. */
@@ -102,24 +100,8 @@ export const measure: Benchmark = async ({ version, directory, signal }) => {
   }
 }
 
-/** Returns the template without the watcher and the backups, whose images would have to be built. */
-async function stackText(context: string, namespace: string, release: Release): Promise<string> {
-  const template = await readFile(new URL('../stacks/lucid.yaml', import.meta.url), 'utf8')
-  const { components, environments, updateOrder: ofTemplate } = parse(template, { merge: true })
-  const { version, dataVersion, testPod, broken, updateOrder = ofTemplate } = release
-  const { test } = environments
-  const { components: overrides } = test.overrides
-  test.target.kubernetes = { context, namespace }
-  components.entry.controller = { kind: 'traefik', namespace: 'ingress', labels: { app: 'traefik' } }
-  overrides.entry = { host: `${namespace}.example.com`, tls: null }
-  for (const name of Object.keys(components)) {
-    const { kind, storage } = components[name]
-    const env = { VERSION: String(storage ? dataVersion : version), BROKEN: name === broken ? '1' : undefined }
-    const own = kind === 'service' ? { env, testPod } : kind === 'database' ? { env } : {}
-    delete components[name].backup
-    overrides[name] = { ...overrides[name], ...own, enabled: name !== 'watcher' && selected.test(name) }
-  }
-  return JSON.stringify({ name: stackName, updateOrder, components, environments: { test } })
+function stackText(context: string, namespace: string, { broken, ...release }: Release): Promise<string> {
+  return lucidText(context, namespace, { ...release, env: broken ? { [broken]: { BROKEN: '1' } } : {} })
 }
 
 async function resourcesOf(path: string, text: string): Promise<readonly Resource[]> {
