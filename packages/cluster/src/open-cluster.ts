@@ -3,6 +3,7 @@ import { type ChangedSecret, changedSecrets } from './access/changed-secrets.ts'
 import { type Capabilities, readCapabilities } from './api/capabilities.ts'
 import { type ApiReply, type Connection, type ConnectionOptions, openConnection } from './api/connection.ts'
 import type { Architectures } from './architectures.ts'
+import type { RemainingData } from './backups/remaining-data.ts'
 import type { CheckResult } from './checks/check-result.ts'
 import type { GoLiveOptions } from './checks/go-live/run-go-live.ts'
 import type { PreflightOptions } from './checks/preflight/run-preflight.ts'
@@ -23,6 +24,8 @@ export interface ClusterQuestions {
   changedSecrets(signal: AbortSignal): Promise<readonly ChangedSecret[]>
   /** See `hasPods`. */
   hasPods(selection: PodSelection, signal: AbortSignal): Promise<boolean | undefined>
+  /** See `findRemainingData`. */
+  remainingData(signal: AbortSignal): Promise<RemainingData>
   /** See `runPreflight`. */
   preflight(options: Omit<PreflightOptions, 'scope'>): Promise<readonly CheckResult[]>
   /** See `runGoLive`. */
@@ -65,6 +68,10 @@ export async function openCluster({ namespace, stack, limits, ...access }: Clust
       async architectures(signal) {
         const { readArchitectures } = await import('./architectures.ts')
         return readArchitectures(scope, signal)
+      },
+      async remainingData(signal) {
+        const { findRemainingData } = await import('./backups/remaining-data.ts')
+        return findRemainingData(scope, signal)
       },
       async preflight(options) {
         const { runPreflight } = await import('./checks/preflight/run-preflight.ts')

@@ -99,6 +99,11 @@ test('a backup that cannot work is reported beforehand, and does not cost the ot
   place.write({ broken: { backup: { ...snapshots, before: ['false'] } } })
   await place.ends(0, 'deploy')
   expect((await place.ends(1, 'backup')).stderr).toMatch(/tested-broken-backup-\w+ failed.*exit code 1/s)
+
+  await place.ends(0, 'restore', 'saved', '--yes')
+  expect((await place.ends(0, 'down', '--volumes', '--yes')).stdout).toMatch(
+    /these claims stay, with their data: data-tested-saved-0-[\w-]+\nthese snapshots stay: data-tested-saved-0-/,
+  )
 })
 
 test('data without a backup is named by preflight, and go-live wants its loss confirmed', async () => {

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { type RemoveResult, removeRelease } from '@windlass/rollout/remove-release'
 import { type CommandContext, type CommandResult, type ExitCode, exitCode } from '../command.ts'
 import { chooseReporter } from '../reporters/rollout/choose-reporter.ts'
@@ -31,6 +32,8 @@ export async function removeStack(options: {
     findForeign: target.foreignBounds,
   })
   const left = exitCodes[result.state] === exitCode.done ? (remains?.(volumes) ?? []) : []
+  const hasDeleted = exitCodes[result.state] === exitCode.done && volumes === 'delete'
+  const kept = hasDeleted ? await target.place?.remainingData(signal).catch(mayFail({ signal })) : undefined
   return {
     exitCode: exitCodes[result.state],
     data: {
@@ -39,10 +42,18 @@ export async function removeStack(options: {
       verdict: result.verdict,
       volumes,
       left: left.length > 0 ? left : undefined,
+      kept,
       warning: result.state === 'removed' ? result.release.paragraph : undefined,
     },
-    lines: left.length > 0 ? partialLines(left, volumes) : resultLines(result, volumes),
+    lines: left.length > 0 ? partialLines(left, volumes) : [...resultLines(result, volumes), ...keptLines(kept)],
   }
+}
+
+function keptLines({ claims = [], snapshots = [] }: Partial<Record<'claims' | 'snapshots', readonly string[]>> = {}) {
+  return [
+    ...(claims.length > 0 ? [`these claims stay, with their data: ${claims.join(', ')}`] : []),
+    ...(snapshots.length > 0 ? [`these snapshots stay: ${snapshots.join(', ')}`] : []),
+  ]
 }
 
 function partialLines(left: readonly string[], volumes: 'keep' | 'delete'): readonly string[] {
