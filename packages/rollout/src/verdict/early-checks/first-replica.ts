@@ -177,9 +177,9 @@ export class FirstReplica {
     const { run, pending, errors, requestsFor, hasOldVersionFailed } = this.#context
     const workload = this.#workload
     const tests = await requestsFor(workload)
+    if (tests.length === 0 || hasOldVersionFailed()) return undefined
     // The callees of a rollback go back last, so the comparison is repeated after them instead.
-    const isTooEarly = pending.awaitsCallee(workload) && (isDeploy(run) || postpone === undefined)
-    if (tests.length === 0 || hasOldVersionFailed() || isTooEarly) return undefined
+    if (pending.awaitsCallee(workload) && (isDeploy(run) || postpone === undefined)) return undefined
     const findPair = (comparing: VerifiedRun) => findReplicaPair(comparing, workload)
     return { tests, findPair, errors, awaitsOthers: () => pending.mayAwaitOtherUpdate(workload) }
   }
