@@ -230,10 +230,10 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'cosmos',
-    minutes: 5,
+    minutes: 9,
     sources: ['packages/rollout/src/{intent/*.ts,watch}', 'packages/local/src/backups', 'packages/data/src/data-tool'],
     project: 'chains',
-    tests: ['test/chains/cosmos-{resync,upgrade}'],
+    tests: ['test/chains/cosmos-{incidents,resync,upgrade}'],
     needs: ['minid'],
   },
   {

@@ -42,6 +42,8 @@ export interface CommandContext {
   /** The value of `--timeout`. */
   readonly timeoutSeconds?: number | undefined
   readonly terminal: Terminal
+  /** A command that stays in the foreground disposes of this, because it then waits for nothing. */
+  readonly signsOfLife?: Disposable | undefined
   readonly interruption: Interruption
   /** The options `--observe` and `--strict`, and a signal that ends the time of observation early. */
   readonly verification?: {

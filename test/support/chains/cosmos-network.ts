@@ -95,6 +95,14 @@ export class CosmosNetwork implements AsyncDisposable {
     await expect.poll(() => this.height()).toBeGreaterThan(1)
   }
 
+  /** Starts the other operators without their key, so that they still answer, but the network makes no blocks. */
+  async halt(): Promise<void> {
+    await this.stopOthers()
+    for (const file of ['config/priv_validator_key.json', 'data/priv_validator_state.json'])
+      rmSync(join(this.homes, 'others', file))
+    await this.startOthers(versions.v1)
+  }
+
   /** Runs the home of the validator outside Windlass, as another machine would, and waits for its votes. */
   async startSpare(): Promise<AsyncDisposable> {
     const port = await freePortRange(2)

@@ -158,3 +158,6 @@ export interface Unverified {
   /** The pods that have `unread-settings`. */
   readonly pods?: readonly string[] | undefined
 }
+
+/** The topic of an accepted stall begins with these words. */
+export const stallTopic = 'stall of'

@@ -15,6 +15,7 @@ import {
   judgeRefusals,
   type NetworkStall,
   seeksStrangers,
+  stallAtOneLook,
   whyNotServing,
   whyRejecting,
 } from './chain-problems.ts'
@@ -29,6 +30,7 @@ import {
   type GateReport,
   type GateState,
   noPeersCondition,
+  stallTopic,
   standstillCondition,
   type Unverified,
   worstVerdict,
@@ -52,6 +54,8 @@ interface ChainJudgement {
   readonly stalledNetwork: 'fail' | 'accept'
   /** Longest time that the description allows a replica to stop and start again. */
   readonly turnoverMs?: number | undefined
+  /** Whether an old head proves a stall, because the nodes have not just been started on old data. */
+  readonly trustsHeadAge?: boolean | undefined
   /** The nodes just before the plan changed them, and when the last release passed. */
   readonly earlier?: EarlierNodes | undefined
   readonly recorded?: NodeBaselines | undefined
@@ -112,7 +116,7 @@ export function judgeChain(options: ChainJudgement): GateReport {
     return { state: 'waiting', reason, facts, isUntimed: true }
   }
   const resumes = halt !== undefined && (progress.bestHeight ?? 0) <= halt.height && progress.watchedMs < halt.resumeMs
-  const stall = resumes ? undefined : findStall(progress, spec)
+  const stall = resumes ? undefined : (findStall(progress, spec) ?? stallByHeadAge(options))
   if (stall && options.stalledNetwork === 'fail' && !isHaltedByMoved(options)) {
     const [alone] = answeringNodes(progress.latest).flatMap((node) => whyAlone(node, options) ?? [])
     // A node without peers cannot see its network, and its replacement may be the remedy.
@@ -146,6 +150,11 @@ export function judgeChain(options: ChainJudgement): GateReport {
   return { state: 'pass', reason: `one chain at height ${progress.bestHeight ?? 0}${accepted}`, facts, unverified }
 }
 
+function stallByHeadAge({ progress, spec, trustsHeadAge }: ChainJudgement): NetworkStall | undefined {
+  const hasAdvanced = progress.bestHeight !== progress.firstBestHeight
+  return trustsHeadAge && !hasAdvanced && spec.observeBlocks > 0 ? stallAtOneLook(progress.latest, spec) : undefined
+}
+
 /** Describes a bystander that is on the chain of the others, but has not caught up in the time that a node gets for that. */
 function lagOfBystander(node: AnsweringNode, { progress, spec, bystanders }: ChainJudgement): string | undefined {
   if (!bystanders?.includes(node.ordinal) || progress.watchedMs < chainSpanMs('standstill', spec)) return undefined
@@ -169,7 +178,7 @@ function unverifiedOf(
     ...[uncompared ?? [], lossesOf(options)].flat().map((what) => ({ what, ...check })),
     ...about(`reference of ${nodes[0]?.name}`, describeDispute(options.progress.latest)),
     ...about(`peers of ${nodes[0]?.name}`, whyNotJoined({ facts: options.progress.latest, spec: options.spec })),
-    ...about(`stall of ${nodes[0]?.name}`, stall && describeStall(stall)),
+    ...about(`${stallTopic} ${nodes[0]?.name}`, stall && describeStall(stall)),
   ]
 }
 

@@ -2,12 +2,13 @@ import { mayFail } from '@windlass/errors/may-fail'
 import type { Observation } from '@windlass/target/observation'
 import { askVersions } from '../findings/client-versions.ts'
 import { scheduledNotes } from '../findings/scheduled-notes.ts'
+import { findNodeStandings, standingNotes } from '../findings/standing-nodes.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import { withStandingFailure } from '../records/failed-checks.ts'
 import { failedByHarm } from '../records/harm.ts'
 import type { Verdict } from '../records/verdict-schema.ts'
 import { writeVerdict } from '../records/verdicts.ts'
-import { judge, type Trace } from '../verdict/judge.ts'
+import { judge, servingIn, type Trace } from '../verdict/judge.ts'
 import { withLastLines } from '../verdict/last-lines.ts'
 import type { CheckedChange } from './change-checks.ts'
 import type { HeldChangeContext } from './change-context.ts'
@@ -52,12 +53,25 @@ export async function conclude<Plan extends RunnablePlan, Result>(
   )
   const finalState = isCompleted ? after : undefined
   const versions = finalState ? await askVersions({ ...locked, rendered: plan.rendered, observation: finalState }) : []
-  const notes = [...(finalState ? scheduleNotes(plan, finalState) : []), ...gateNotes(trace), ...(trace.notes ?? [])]
+  const isUnfinished = !isCompleted || judged.outcome === 'failed'
+  const end = after && { rendered: plan.rendered, observation: after }
+  const nodes = end && isUnfinished ? await findNodeStandings(locked, end).catch(mayFail({ fallback: [] })) : []
+  const standStill = nodes.flatMap(({ name, standsStill }) => (standsStill ? name : []))
+  const notes = [
+    ...standingNotes(nodes),
+    ...(finalState ? scheduleNotes(plan, finalState) : []),
+    ...gateNotes(trace),
+    ...(trace.notes ?? []),
+  ]
   const verdict = {
     ...judged,
+    serving: after && servingIn(after, standStill),
     notes: notes.length > 0 ? notes : undefined,
     versions: versions.length > 0 ? versions : undefined,
-    next: await nextSteps(held, request, { ending, verdict: judged }),
+    next: await nextSteps(held, request, {
+      ending: { ...ending, finalState: after && { observation: after, nodes } },
+      verdict: judged,
+    }),
   }
   if (ending.entry) await writeVerdict(locked, ending.entry, verdict).catch(warnUnstored(held, 'the verdict'))
   await change.records?.openChecks(change.checked, verdict)

@@ -1,3 +1,5 @@
+import type { Observation } from '@windlass/target/observation'
+import type { NodeStanding } from '../findings/standing-nodes.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import type { NextStep, Verdict } from '../records/verdict-schema.ts'
 import type { HistoryEntry } from '../records/verdicts.ts'
@@ -73,6 +75,8 @@ export interface Ending<Result> extends Aftereffects {
   readonly result: Result
   /** The history entry under which the verdict is stored. */
   readonly entry?: HistoryEntry
+  /** The advice gets the state at the very end, if that could be read. `nodes` is empty after a success. */
+  readonly finalState?: { readonly observation: Observation; readonly nodes: readonly NodeStanding[] } | undefined
 }
 
 /** Checks a command in a dry run, and throws if it would be refused. */

@@ -17,7 +17,6 @@ import { type Cause, hasTrait } from './causes.ts'
 import { bySpecificity } from './essential-findings.ts'
 import { type Finding, withSeverity } from './finding.ts'
 import { explainCondition, problemOf, replicaFindings } from './subjects/replica-findings.ts'
-import { describeIsolation, isolatedSentries } from './subjects/stall-remedies.ts'
 
 /** Input of a diagnosis. */
 export interface DiagnosisInput {
@@ -96,15 +95,7 @@ function stall({ failure, chains }: DiagnosisInput): Explanation | undefined {
   return { cause: 'stalled-network', facts }
 }
 
-const mayNeedRepair =
-  'If its log shows that it has computed a wrong state, its data must be rebuilt with `windlass resync NODE --from SIBLING`: a rollback returns only the program'
 const hadPeers = 'It had peers before. If it is meant to run alone, deploy with --accept-stalled-network'
-
-function standstillAdvice(chain: ObservedChain, chains: readonly ObservedChain[]): string {
-  const sentries = isolatedSentries(chain, chains)
-  if (sentries.length === 0) return mayNeedRepair
-  return `${describeIsolation(sentries)}: check the configured peers, and run \`windlass restart ${sentries[0]}\``
-}
 
 function explanationIn(input: DiagnosisInput): Explanation | undefined {
   const { failure, rendered, observation, chains } = input
@@ -130,7 +121,7 @@ function explanationIn(input: DiagnosisInput): Explanation | undefined {
   // A single observation cannot show that a node has stalled or lost its peers, so use the gate's result.
   const replica = found?.replica ?? replicas[0]?.name
   if (failure.condition === standstillCondition && found?.cause === 'behind' && chain?.spec.custom)
-    return { cause: 'stands-still', replica, facts: `${failure.detail}. ${standstillAdvice(chain, chains)}` }
+    return { cause: 'stands-still', replica, facts: failure.detail }
   if (failure.condition === noPeersCondition && chain?.spec.minPeers === 0)
     return { cause: 'cannot-peer', replica, facts: `${failure.detail}. ${hadPeers}` }
   if (found?.cause !== 'cannot-peer') return found

@@ -1,6 +1,6 @@
 import { mayFail } from '@windlass/errors/may-fail'
 import { answeringNodes, type ChainFacts, type ChainProgress, collectChainFacts } from '@windlass/facts/chain-facts'
-import { sampleIntervalMs } from '@windlass/facts/chain-times'
+import { chainSpanMs, sampleIntervalMs } from '@windlass/facts/chain-times'
 import { trustingReferences } from '@windlass/facts/disputes'
 import { followChain } from '@windlass/facts/follow-chain'
 import type { GateState } from '@windlass/facts/gate-state'
@@ -75,6 +75,7 @@ export const chain: Gate<ChainGateSpec> = async function* (context) {
       bystanders,
       stalledNetwork,
       turnoverMs,
+      trustsHeadAge: trustsHeadAge(context, progress, observed),
       earlier,
       recorded,
     })
@@ -85,6 +86,22 @@ export const chain: Gate<ChainGateSpec> = async function* (context) {
     if (report.isUntimed) progress = undefined
     await clock.sleep({ ms: sampleIntervalMs(gate), signal })
   }
+}
+
+/**
+ * Whether a gate need not wait for the whole time of a stall. Before a change, that holds for nodes that have run for so long
+ * already. After it, the user must have accepted the stall, and the chain must be where it was.
+ */
+function trustsHeadAge(
+  { operation, earlier, clock }: GateContext<ChainGateSpec>,
+  { watchedMs, bestHeight = 0 }: ChainProgress,
+  observed: ObservedResource | undefined,
+): boolean {
+  const { gate, scope, stalledNetwork } = operation
+  if (stalledNetwork === 'accept') return [...(earlier?.values() ?? [])].some(({ height = -1 }) => height >= bestHeight)
+  const hasRun = observed?.replicas.every((one) => clock.nowMs() - one.readiness.sinceMs > chainSpanMs('stall', gate))
+  // The times in the blocks may be wrong, so a few blocks are awaited all the same.
+  return scope.kind === 'network' && hasRun === true && watchedMs >= chainSpanMs('halt', gate)
 }
 
 /** Checks whether the release has changed the keys or block history of the nodes in `subjects`. */

@@ -27,7 +27,7 @@ export async function askEarlierNodes(chain: Chain & TargetContext, resource: st
       const { height, custom, details } = report.status
       if (spec.custom === undefined) {
         const signer = details?.signers?.find(({ address }) => address === details.signer)?.address
-        return [[ordinal, { signer, hashes: {} }]]
+        return [[ordinal, { signer, height, hashes: {} }]]
       }
       const settled = height - (custom?.forkBlocks ?? comparedDepthBlocks)
       // Several nodes are compared with each other. An upgrade at a halt height may begin with a new genesis.

@@ -1,17 +1,14 @@
 import { mayFail } from '@windlass/errors/may-fail'
 import { listed } from '@windlass/facts/node-finding'
-import { whyNeeded } from '@windlass/facts/quorum'
 import { blocksInWords, contradictedBlocksIn, copyNames } from '@windlass/interfaces/block-removal'
-import { awaitsKeyCheck, crashOf, isHeldForVotes } from '@windlass/target/condition'
-import type { Rendered } from '@windlass/target/resource'
+import { awaitsKeyCheck, isHeldForVotes } from '@windlass/target/condition'
 import type { ChangeContext } from '../change/change-context.ts'
 import { correction, repetition } from '../change/checked-advice.ts'
 import type { Ending, ProposedStep } from '../change/intent.ts'
 import type { Evidence } from '../findings/collect-evidence.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
-import { membersOf, quorumOf } from '../plan/members.ts'
 import { refuseObstacles } from '../plan/plan.ts'
-import { serves, stoppedNeed } from '../plan/replica-state.ts'
+import { stoppedNeed } from '../plan/replica-state.ts'
 import { outsideStops } from '../plan/resource/outside-stops.ts'
 import type { Release } from '../records/release.ts'
 import type { Verdict } from '../records/verdict-schema.ts'
@@ -19,6 +16,7 @@ import { type Command, commandOf, commandText } from '../store/command.ts'
 import { flagOf } from '../store/consent.ts'
 import type { TargetAccess } from '../store/target-context.ts'
 import { type Advice, advise } from '../verdict/decision/advise.ts'
+import { haltedNetworkAdvice, resyncAdvice } from './node-repairs.ts'
 import { describedNow } from './release/gather-facts.ts'
 import type { ReleaseEnd, ReleaseIntent, WantedRelease } from './release/release-context.ts'
 import { type AdvisedRelease, readOutcome } from './release/release-outcome.ts'
@@ -88,6 +86,7 @@ async function repairsOf(
 ): Promise<readonly ProposedStep[]> {
   const { wanted, options } = intent
   const { evidence } = ending.result
+  const { finalState } = ending
   if (evidence === undefined) return []
   const stopped = stoppedNeed(evidence.failure.resource, wanted.rendered, evidence.observation)
   if (stopped) {
@@ -97,15 +96,17 @@ async function repairsOf(
   const hasOldFailed = state === 'rollback-failed' || (wanted.intent.kind === 'rollback' && !options.restored)
   const rollback = before && { destination: before, current: describedNow(wanted, releases) }
   const task = hasOldFailed && rollback && skippedBuildAdvice(rollback, releases)
+  const runsOldVersion = state === 'rolled-back' || hasOldFailed
   // In any other state, the way back from the change comes first.
   const mayAwaitMembers = state === 'rolled-back' || (options.resumes && state === 'stopped')
   return [
     ...refusedStartAdvice(evidence, intent.command),
     ...idleKeyAdvice(evidence, intent.command),
     ...(options.resumes ? await startsByName(context, intent) : []),
+    ...(state === 'rolled-back' ? haltedNetworkAdvice(evidence, intent.command) : []),
     ...(mayAwaitMembers ? awaitedMembers(evidence, wanted, intent) : []),
     ...(task ? [{ kind: 'person', task, afterwards: commandOf('rollback', before?.number) } as const] : []),
-    ...(state === 'rollback-failed' ? await resyncAdvice(context, wanted.rendered) : []),
+    ...(finalState && runsOldVersion ? resyncAdvice({ ...finalState, rendered: wanted.rendered, evidence }) : []),
   ]
 }
 
@@ -158,29 +159,4 @@ function refusedStartAdvice({ diagnosis }: Evidence, command: Command = commandO
     `Only if the other members already run it: \`windlass ${commandText(command)} ${flagOf('consensus-risk')}\``,
   ]
   return [{ kind: 'person', task: sentences.join(' ') }]
-}
-
-/** Proposes to rebuild each node that crashes on the restored version, while a sibling serves with that version. */
-async function resyncAdvice({ target, signal }: TargetAccess, rendered: Rendered): Promise<readonly ProposedStep[]> {
-  const chains = rendered.workloads.filter((workload) => chainGateOf(workload))
-  if (chains.length === 0) return []
-  const observation = await target.observe({ isQuick: true, signal }).catch(mayFail())
-  return chains.flatMap((workload) => {
-    const observed = observation?.resources.find(({ id }) => id === workload.resource)
-    const restored = observed?.replicas.filter(({ digest }) => digest === observed.digest) ?? []
-    const donor = restored.findLast(serves)
-    if (donor === undefined) return []
-    const group = { members: membersOf(workload, observed), quorum: quorumOf(workload) }
-    const isNeeded = whyNeeded(group, { ordinals: [donor.ordinal], outcome: 'copied' }) !== undefined
-    const pause = isNeeded ? `, and that the chain may pause while ${donor.name} is copied` : ''
-    return restored
-      .filter((replica) => !serves(replica) && crashOf(replica) !== undefined)
-      .map(
-        ({ name }): ProposedStep => ({
-          kind: 'person',
-          task: `${name} also crashes on the old version, unlike ${donor.name}: check that its log blames its data${pause}`,
-          afterwards: { ...commandOf('resync', name, '--from', donor.name), consents: isNeeded ? ['quorum-loss'] : [] },
-        }),
-      )
-  })
 }

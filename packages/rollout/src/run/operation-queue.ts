@@ -1,5 +1,5 @@
 import type { AnyOperation } from '../plan/action-operation.ts'
-import { goingAhead } from '../plan/operation-graph.ts'
+import { goingAhead, withPredecessors } from '../plan/operation-graph.ts'
 import type { ClearedRun } from './cleared-run.ts'
 
 export interface Postponement {
@@ -38,13 +38,24 @@ export class OperationQueue {
     this.#finished.add(id)
   }
 
-  /** Drops what is left to do for the resource of a failed operation. Other resources do not wait for it any more. */
-  giveUp(failed: AnyOperation): void {
-    const dropped = [...this.#pending.values()].filter(({ resource }) => resource === failed.resource)
+  /**
+   * Drops what is left to do for the resource of a failed operation. Other resources do not wait for it any more. If the failure of
+   * the plan `isCertain`, the gates that only verify an unchanged resource go too. Returns the dropped gates, which may be running.
+   */
+  giveUp(failed: AnyOperation, { isCertain }: { readonly isCertain: boolean }): readonly AnyOperation[] {
+    const isChange = ({ kind }: AnyOperation) => kind !== 'gate'
+    const changed = new Set(this.#order.filter(isChange).map(({ resource }) => resource))
+    const needed = withPredecessors(this.unfinished, ({ resource }) => changed.has(resource))
+    const dropped = this.unfinished.filter((one) =>
+      one.resource === failed.resource
+        ? !isChange(one) || this.#pending.has(one.id)
+        : isCertain && changed.size > 0 && !needed.includes(one),
+    )
     for (const { id } of [failed, ...dropped]) {
       this.#pending.delete(id)
       this.#finished.add(id)
     }
+    return dropped.filter((one) => !isChange(one) && one.id !== failed.id)
   }
 
   get unfinished(): readonly AnyOperation[] {

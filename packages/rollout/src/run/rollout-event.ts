@@ -88,7 +88,12 @@ export type RolloutEvent =
   /** Something that later commands read, such as `the verdict`, could not be written; the change continues. */
   | (Timed & { readonly type: 'record-lost'; readonly what: string; readonly detail: string })
   /** `to` is omitted if there is no release to roll back to: everything is then removed. */
-  | (Timed & { readonly type: 'rollback-started'; readonly from: number; readonly to?: number | undefined })
+  | (Timed & {
+      readonly type: 'rollback-started'
+      readonly from: number
+      readonly to?: number | undefined
+      readonly cause: string
+    })
   /** The replicas of a rollback have passed their gates, and are now observed. */
   | (Timed & { readonly type: 'rollback-serving'; readonly reason: string })
   /** A service that follows a chain is waited for, or is catching up. */

@@ -106,7 +106,8 @@ class PlanRun {
   readonly #phases: PhaseTracker
   readonly #cleared: ClearedRun
   readonly #queue: OperationQueue
-  readonly #running = new Set<string>()
+  /** Maps the id of a running operation to what ends it alone. */
+  readonly #running = new Map<string, AbortController>()
   /**
    * Resolves when any running operation ends or is postponed. One promise for all: a new `Promise.race` each time would keep
    * every race in memory.
@@ -163,8 +164,9 @@ class PlanRun {
   }
 
   #begin(operation: AnyOperation, halted: AbortSignal): void {
-    this.#running.add(operation.id)
-    this.#perform(operation, halted)
+    const moot = new AbortController()
+    this.#running.set(operation.id, moot)
+    this.#perform(operation, AbortSignal.any([halted, moot.signal]))
       .finally(() => this.#running.delete(operation.id))
       .then(
         () => this.#nextEnd.resolve(),
@@ -204,8 +206,10 @@ class PlanRun {
     const isExcused = this.#isOfBystander(operation) && found.condition !== sharedKeyCondition
     if (isExcused) this.#options.onUnverified?.(bystanderTrouble(operation.component, found.detail), operation)
     else this.#failure ??= failure
-    if (isExcused || this.#options.onFailure === 'go-on') this.#queue.giveUp(operation)
-    else this.#stop.abort()
+    const goesOn = isExcused || this.#options.onFailure === 'go-on'
+    const moot = goesOn ? this.#queue.giveUp(operation, { isCertain: this.#failure !== undefined }) : []
+    for (const { id } of moot) this.#running.get(id)?.abort()
+    if (!goesOn) this.#stop.abort()
     this.#options.emit({
       type: 'operation-failed',
       ...this.#event(operation),

@@ -104,9 +104,12 @@ function logIn({ failure, observation, components }: Evidence): readonly string[
   return lastLinesIn(components[failure.component ?? ''] ?? {}, failure, observation)
 }
 
-export function servingIn({ resources }: Observation): Verdict['serving'] {
+/** Counts the serving replicas. Those that `standStill` pass their probes, but have no current blocks. */
+export function servingIn({ resources }: Observation, standStill: readonly string[] = []): Verdict['serving'] {
   const serving = resources.flatMap(({ component, replicas }) =>
-    replicas.filter((one) => serves(one) && !hasCondition(one, 'completed')).map(() => component),
+    replicas
+      .filter((one) => serves(one) && !hasCondition(one, 'completed') && !standStill.includes(one.name))
+      .map(() => component),
   )
   return [...Map.groupBy(serving, String)].map(([component, all]) => ({ component, replicas: all.length }))
 }

@@ -1,4 +1,4 @@
-import type { Unverified } from '@windlass/facts/gate-state'
+import { stallTopic, type Unverified } from '@windlass/facts/gate-state'
 import { storedStack } from '@windlass/stack/stored-stack'
 import type { Observation } from '@windlass/target/observation'
 import type { AnyOperation } from '../plan/action-operation.ts'
@@ -81,9 +81,13 @@ export async function stoppedAtGate(run: VerifiedRun, failure: Failure): Promise
 }
 
 async function runGates(run: VerifiedRun, early: EarlyChecks, timeline: ChangeTimeline): Promise<Seen> {
-  const found: Unverified[] = []
+  let found: Unverified[] = []
   const onUnverified = (one: Unverified, operation?: AnyOperation) => {
     if (!operation || !isReconnecting(operation, run)) found.push(one)
+  }
+  // A chain may resume during the observation, after which its gate runs again.
+  const forgetStall = (component: string) => {
+    found = found.filter(({ subject, topic }) => subject !== component || !topic?.startsWith(stallTopic))
   }
   const guarded = {
     ...run,
@@ -100,6 +104,7 @@ async function runGates(run: VerifiedRun, early: EarlyChecks, timeline: ChangeTi
     checkUnderTraffic: early.underTraffic.bind(early),
     isProvenByClients: (component: string) => isProvenByClients(run, component),
     timeline,
+    forgetStall,
   }
   const ran = isObserved(run) ? await new ObservedRun({ ...guarded, ...observed }).run() : await runPlan(guarded)
   if (ran.state === 'completed') await Promise.all([early.dataCompared, early.endHolds()])

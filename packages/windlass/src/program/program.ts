@@ -16,6 +16,7 @@ import { errorLines, exitCodeOf, inEnvironment } from '../error-report.ts'
 import { listenForInterruption } from '../interruption.ts'
 import { commandWords } from '../load/command-words.ts'
 import { showIgnoredErrors } from '../reporters/ignored-errors.ts'
+import { withSignsOfLife } from '../reporters/signs-of-life.ts'
 import { fitLines } from '../reporters/text-layout.ts'
 import { fullDisk } from '../target/full-disk.ts'
 import { findHome, homeBeside, stackFileAt, unwritableHome } from '../target/home.ts'
@@ -75,13 +76,16 @@ export function createProgram(host: NodeJS.Process): { readonly command: Command
       if (takesStackFile) options.file = stackFileAt({ directory: host.cwd(), file: options.file })
       const place = { directory: host.cwd(), file: takesStackFile ? options.file : undefined }
       using interruption = listenForInterruption(host, hasTerminal(host))
+      const terminal = processTerminal({ color: global.color, streams: host })
+      using signsOfLife = isChanging(command) && !global.json ? withSignsOfLife(terminal) : undefined
       const context: CommandContext = {
         directory: host.cwd(),
         environment: host.env,
         home: findHome({ flag: global.home, environment: host.env, ...place }),
         format: global.json ? 'json' : 'text',
         isVerbose: global.verbose || !['', '0', 'false'].includes(host.env.WINDLASS_VERBOSE ?? ''),
-        terminal: processTerminal({ color: global.color, streams: host }),
+        terminal: signsOfLife ?? terminal,
+        signsOfLife,
         interruption,
         stackFile: place.file,
         envFiles: options.envFile,
@@ -173,6 +177,11 @@ function onlyFileOf(command: Command): string | undefined {
   if (more.length > 0 || command.getOptionValueSource('file') === 'cli')
     command.error(`error: too many arguments for '${command.name()}'. It takes only one stack file.`)
   return file
+}
+
+/** A command that changes something offers a dry run, or asks first. */
+function isChanging({ options }: Command): boolean {
+  return options.some(({ long }) => long === '--dry-run' || long === '--yes')
 }
 
 function hasTerminal({ stdin, stdout, stderr }: NodeJS.Process): boolean {

@@ -109,7 +109,7 @@ function difficultyRemedy({ component, facts, spec }: ObservedChain, releases: r
  * Names the sentries of a chain's network if they seem to have lost all outside peers. Nodes report only the number of their
  * peers, so this is assumed if no sentry has more peers than the stack has validators, and all nodes are at the same height.
  */
-export function isolatedSentries(chain: ObservedChain, chains: readonly ObservedChain[]): readonly string[] {
+function isolatedSentries(chain: ObservedChain, chains: readonly ObservedChain[]): readonly string[] {
   const { network, height = 0 } = newestStatus(chain.facts) ?? {}
   if (network === undefined) return []
   const nodes = chains
@@ -123,16 +123,12 @@ export function isolatedSentries(chain: ObservedChain, chains: readonly Observed
   return validators > 0 && isLevel && isClosed ? sentries.map(({ name }) => name) : []
 }
 
-export function describeIsolation(sentries: readonly string[]): string {
-  return `By their number, all peers of ${listed(sentries)} belong to this stack, so no block arrives from outside`
-}
-
 function sentryRemedy(chain: ObservedChain, chains: readonly ObservedChain[]): Remedy | undefined {
   const sentries = isolatedSentries(chain, chains)
   const [first] = sentries
   if (first === undefined) return undefined
   return {
-    likely: `${describeIsolation(sentries)}.`,
+    likely: `By their number, all peers of ${listed(sentries)} belong to this stack, so no block arrives from outside.`,
     remedy: [
       { what: `Restart ${first}, so that it dials its outside peers again.`, command: commandOf('restart', first) },
       { what: 'If that does not help, check its configured peers and its log.', command: commandOf('logs', first) },

@@ -8,7 +8,7 @@ test.each([
   ['restores a workload with any other change', false, ['node', 'signer']],
 ])('a rollback %s', async (_, isInPlace, restored) => {
   const { deploy, target, releases } = simulate()
-  extendTarget(target, { programs: { differOnlyInPrograms: () => isInPlace } })
+  extendTarget(target, { programs: { differOnlyInPrograms: ({ component }) => isInPlace && component === 'signer' } })
   const deployPrograms = (...programs: Program[]) => deploy(signingStack(programs).rendered)
   await deployPrograms({ name: 'node' }, { name: 'signer' })
   const { state } = await deployPrograms({ name: 'node', behaviour: 'stuck' }, { name: 'signer', version: 2 })
@@ -16,4 +16,14 @@ test.each([
   const applies = failed?.rollback?.operations.filter(({ kind }) => kind === 'apply')
   expect([state, applies?.map(({ component }) => component)]).toEqual(['rolled-back', restored])
   expect(failed?.paragraph?.includes('not verified: signer keeps running')).toBe(isInPlace)
+})
+
+test('no rollback starts the same programs again', async () => {
+  const { deploy, target, releases } = simulate()
+  extendTarget(target, { programs: { differOnlyInPrograms: () => true } })
+  await deploy(signingStack([{ name: 'node' }]).rendered)
+  const { state } = await deploy(signingStack([{ name: 'node', behaviour: 'stuck' }]).rendered)
+  const [, failed] = await releases()
+  expect([state, failed?.rollback]).toEqual(['failed', undefined])
+  expect(failed?.paragraph).toContain('the program of node was replaced in place')
 })

@@ -7,8 +7,9 @@ import type { Resource } from '@windlass/target/resource'
 import { objectName } from '@windlass/target/resource-id'
 import { change } from '../../change/change.ts'
 import type { IntentDraft } from '../../change/intent.ts'
+import type { Evidence } from '../../findings/collect-evidence.ts'
 import { observeChains } from '../../findings/observe-chains.ts'
-import type { Aftermath } from '../../findings/paragraph.ts'
+import { type Aftermath, partsOfFinding } from '../../findings/paragraph.ts'
 import { releaseOperations } from '../../plan/operation-effect.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { planRelease } from '../../plan/release/plan-release.ts'
@@ -67,10 +68,11 @@ const pauseMs = 2_000
  * A chain whose new consensus rules have already taken effect is not reverted. The resulting mix of both releases is
  * recorded as a new release.
  */
-export async function rollBack(run: FailedRun): Promise<FailureEnd> {
+export async function rollBack(run: FailedRun & { readonly evidence: Evidence }): Promise<FailureEnd> {
   const { clock, emit, lost, release } = run
   const to = run.fallback?.release.number
-  emit({ type: 'rollback-started', from: release.number, to, atMs: clock.nowMs() })
+  const { what: cause } = partsOfFinding(run.evidence.diagnosis)
+  emit({ type: 'rollback-started', from: release.number, to, cause, atMs: clock.nowMs() })
   // If the failed release reran an older build job, run the job again so that the fallback does not serve that output.
   let reruns = assumedMigrations({ destination: release, current: run.current }).flatMap(({ id, component }) =>
     run.plan.rerunJobs?.includes(id) ? component : [],

@@ -8,6 +8,7 @@ import type { Workload } from '@windlass/target/resource'
 import { type Circumstances, type Decision, decide } from '../../decision/decide.ts'
 import type { Fault } from '../../decision/fault.ts'
 import { observeChains } from '../../findings/observe-chains.ts'
+import type { AnyOperation } from '../../plan/action-operation.ts'
 import { lateMigrationsOf } from '../../plan/data/may-migrate.ts'
 import { isPostHook } from '../../plan/data/post-hooks.ts'
 import { serves } from '../../plan/replica-state.ts'
@@ -41,7 +42,19 @@ async function circumstancesOf(run: VerifiedRun, fault: Fault): Promise<Circumst
     outdated: [...outdated].map(([component, request]) => ({ component, request }))[0],
     lateMigration: lateMigrationBefore(run, fault),
     chainPastNewFork: await chainPastNewFork(run),
+    replacedInPlace: replacedInPlace(run, operations),
   }
+}
+
+/** Names the first changed component, if all of them differ from the way back only in installed programs. */
+function replacedInPlace({ target, plan, wayBack }: VerifiedRun, changes: readonly AnyOperation[]): string | undefined {
+  const isSameAfterRollback = ({ resource }: AnyOperation) => {
+    const [old, next] = [wayBack?.destination, plan].map((one) =>
+      one?.rendered.resources.find(({ id }) => id === resource),
+    )
+    return old !== undefined && next !== undefined && target.programs?.differOnlyInPrograms(old, next) === true
+  }
+  return changes.every(isSameAfterRollback) ? changes[0]?.component : undefined
 }
 
 /** Whether a request that the old version is known to fail is served by a newer version, or is about to be. */

@@ -27,6 +27,7 @@ interface ObservedRunOptions extends RunPlanOptions {
   /** Whether an ingress sends clients to a component, so that its first new replica can prove the version for the others. */
   readonly isProvenByClients: (component: string) => boolean
   readonly timeline: ChangeTimeline
+  readonly forgetStall: (component: string) => void
   readonly onUnverified: (unverified: Unverified, operation?: AnyOperation) => void
 }
 
@@ -222,6 +223,7 @@ export class ObservedRun {
       gates.findLast(({ gate }) => gate.kind === 'endpoint-answers')
     if (operation === undefined) return
     const { id, component } = operation
+    this.#options.forgetStall(component)
     let detail = 'it does not answer'
     const result = await withDeadline({
       clock,

@@ -25,6 +25,7 @@ export async function stayInForeground(
   target: OpenedTarget,
   context: CommandContext,
 ): Promise<void> {
+  context.signsOfLife?.[Symbol.dispose]()
   let { untilChanged } = foreground
   let hasNewerEdit = false
   while (hasNewerEdit || (await showUntilChanged(target, context, untilChanged)) === 'changed') {

@@ -66,7 +66,7 @@ describe('the lines of --verbose', () => {
         { type: 'operation-failed', ...ofNode, tookMs: 900, failure },
         { type: 'operation-stopped', ...ofNode, tookMs: 900, detail: 'something else failed' },
         { type: 'evidence-written', evidence: 'evidence-000003', cause: 'crash', paragraph: 'It crashed.', atMs: 0 },
-        { type: 'rollback-started', from: 3, to: 1, atMs: 0 },
+        { type: 'rollback-started', from: 3, to: 1, cause: 'node-0 has failed.', atMs: 0 },
         {
           type: 'operation-finished',
           ...ofNode,
@@ -82,7 +82,7 @@ describe('the lines of --verbose', () => {
       'warning: Make sure that it is off.',
       'core           node changes',
       'core           node: FAILED: node-0 has failed',
-      'rolling back release 3 to release 1',
+      'rolling back release 3 to release 1: node-0 has failed.',
     ])
   })
 

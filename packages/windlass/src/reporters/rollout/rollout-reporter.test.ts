@@ -19,9 +19,7 @@ test('a pipe gets a sign of life while something is awaited', () => {
   vi.advanceTimersByTime(40_000)
   reporter.emit({ type: 'operation-finished', ...ofNode, tookMs: 0 })
   vi.advanceTimersByTime(60_000)
-  expect(stderr()).toBe(
-    '  waiting for node (10 s): node must be ready\n  waiting for node (35 s): node must be ready\n',
-  )
+  expect(stderr()).toBe([10, 24, 38].map((s) => `  waiting for node (${s} s): node must be ready\n`).join(''))
 })
 
 test.each([

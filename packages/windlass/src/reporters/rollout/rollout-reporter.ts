@@ -27,7 +27,7 @@ export interface RolloutReporter extends Disposable {
 export type DetailLines = (write: (line: string) => void) => Disposable & Pick<RolloutReporter, 'emit'>
 
 /**
- * Prints one line for each changed component, and every warning. Only the result of the command tells a failure. `--verbose` adds
+ * Prints one line for each changed component, and every warning. A failure gets one line before its rollback, and the result tells the rest. `--verbose` adds
  * the lines of the single operations.
  */
 export function rolloutReporter(
@@ -109,8 +109,8 @@ export function noticeLine(event: RolloutEvent): string | undefined {
       return `warning: cannot store ${event.what}: ${event.detail}`
     case 'rollback-started':
       return event.to === undefined
-        ? `rolling back release ${event.from}: there is no earlier release, so it is removed`
-        : `rolling back release ${event.from} to release ${event.to}`
+        ? `rolling back release ${event.from}: there is no earlier release, so it is removed. ${event.cause}`
+        : `rolling back release ${event.from} to release ${event.to}: ${event.cause}`
     case 'chain-kept':
       return `${event.component} ${event.reason}`
     default:
@@ -198,7 +198,7 @@ class ComponentLines {
 const redrawMs = 250
 /** A pipe gets its first sign of life after this much silence, and further ones at the longer interval. */
 const firstSignMs = 10_000
-const nextSignMs = 25_000
+const nextSignMs = 14_000
 const clearLine = '\r\u001b[2K'
 
 /** Shows what a command waits for: in one line that a terminal redraws, or now and then in a pipe. */

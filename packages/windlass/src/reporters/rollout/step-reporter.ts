@@ -17,7 +17,7 @@ export interface StepReporter extends Disposable {
 }
 
 /** A step is repeated after this time without output. */
-const repeatMs = 25_000
+const repeatMs = 14_000
 /** Progress in which only numbers change is printed at this interval. */
 const countMs = 5_000
 
