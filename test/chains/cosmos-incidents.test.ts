@@ -1,4 +1,4 @@
-import { chmodSync, writeFileSync } from 'node:fs'
+import { copyFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { CosmosNetwork, minidWith } from '../support/chains/cosmos-network.ts'
@@ -66,20 +66,21 @@ test('a program that was replaced in place, and crashes, is not started again by
   await using network = await CosmosNetwork.start()
   await using place = await Place.make()
   const program = join(network.homes, 'chaind')
-  const install = (script: string) => {
-    writeFileSync(program, `#!/bin/sh\n${script}\n`)
-    chmodSync(program, 0o755)
+  // A script would be stored with its release. `env` starts the node, and `false` exits at once.
+  const install = (name: string) => {
+    rmSync(program, { force: true })
+    copyFileSync(`/usr/bin/${name}`, program)
   }
-  install('exec "$@"')
+  install('env')
   await startBehindSentry(place, network, { run: [program, ...minidWith([])] })
 
-  install('echo "libwasmvm.so is missing" >&2; exit 127')
+  install('false')
   const { exitCode, stdout, stderr } = await place.run(['deploy'])
   expect(exitCode).toBe(1)
   expect(stderr).not.toContain('rolling back')
-  expect(stdout).toMatch(/libwasmvm.so is missing.*replaced in place.*install the former one/s)
+  expect(stdout).toMatch(/sentry-0 crashes.*replaced in place.*install the former one/s)
 
-  install('exec "$@"')
+  install('env')
   await place.done(lastCommandIn(stdout))
   await expect.poll(() => network.hasVoteOf('validator-0')).toBe(true)
 })
