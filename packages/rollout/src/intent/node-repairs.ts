@@ -48,11 +48,15 @@ export function resyncAdvice(state: AfterFailure): readonly ProposedStep[] {
   })
 }
 
-/** Advises the consent if the gate before the first change of a chain has found that its network makes no blocks. */
-export function haltedNetworkAdvice(evidence: Evidence, command: Command | undefined): readonly ProposedStep[] {
-  if (evidence.failure.excuse !== 'stalled-network' || !failedBeforeChange(evidence)) return []
-  const task =
-    'the network was halted before this release. Wait for it, or check that this change is meant to repair it'
+/** Advises the consent if a release has failed for a network that makes no blocks with the old version either. Pure. */
+export function haltedNetworkAdvice(
+  { evidence, nodes }: Pick<AfterFailure, 'evidence' | 'nodes'>,
+  command: Command | undefined,
+): readonly ProposedStep[] {
+  const { excuse, resource } = evidence.failure
+  const isStillHalted = nodes.some((node) => node.resource === resource && node.standsStill)
+  if (excuse !== 'stalled-network' || !(failedBeforeChange(evidence) || isStillHalted)) return []
+  const task = 'the network is halted on the old version too. Wait for it, or check that this change is meant to repair it'
   if (command === undefined) return [{ kind: 'person', task: `${task}, and add ${flagOf('stalled-network')}` }]
   return [{ kind: 'person', task, afterwards: { ...command, consents: ['stalled-network'] } }]
 }
