@@ -54,7 +54,10 @@ test('a patch for a halted network ends with the consent, with which no gate wai
   const patched = { run: minidWith(['PATCH=1']) }
   describe(patched, patched)
   const refused = await place.run(['deploy'])
-  expect([refused.exitCode, lastCommandIn(refused.stdout)], refused.stdout).toEqual([3, ['deploy', '--accept-stalled-network']])
+  expect([refused.exitCode, lastCommandIn(refused.stdout)], refused.stdout).toEqual([
+    3,
+    ['deploy', '--accept-stalled-network'],
+  ])
 
   const { stderr, stdout } = await place.done(lastCommandIn(refused.stdout))
   expect(stderr).not.toMatch(/of \d+ new blocks/)

@@ -56,7 +56,8 @@ export function haltedNetworkAdvice(
   const { excuse, resource } = evidence.failure
   const isStillHalted = nodes.some((node) => node.resource === resource && node.standsStill)
   if (excuse !== 'stalled-network' || !(failedBeforeChange(evidence) || isStillHalted)) return []
-  const task = 'the network is halted on the old version too. Wait for it, or check that this change is meant to repair it'
+  const task =
+    'the network is halted on the old version too. Wait for it, or check that this change is meant to repair it'
   if (command === undefined) return [{ kind: 'person', task: `${task}, and add ${flagOf('stalled-network')}` }]
   return [{ kind: 'person', task, afterwards: { ...command, consents: ['stalled-network'] } }]
 }

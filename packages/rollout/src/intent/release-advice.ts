@@ -103,7 +103,9 @@ async function repairsOf(
     ...refusedStartAdvice(evidence, intent.command),
     ...idleKeyAdvice(evidence, intent.command),
     ...(options.resumes ? await startsByName(context, intent) : []),
-    ...(state === 'rolled-back' ? haltedNetworkAdvice({ evidence, nodes: finalState?.nodes ?? [] }, intent.command) : []),
+    ...(state === 'rolled-back'
+      ? haltedNetworkAdvice({ evidence, nodes: finalState?.nodes ?? [] }, intent.command)
+      : []),
     ...(mayAwaitMembers ? awaitedMembers(evidence, wanted, intent) : []),
     ...(task ? [{ kind: 'person', task, afterwards: commandOf('rollback', before?.number) } as const] : []),
     ...(finalState && runsOldVersion ? resyncAdvice({ ...finalState, rendered: wanted.rendered, evidence }) : []),
