@@ -67,15 +67,15 @@ test('a patch for a halted network ends with the consent, with which no gate wai
 test('a program that was replaced in place, and crashes, is not started again by a rollback', async (context) => {
   needsProgram(context, 'minid')
   await using network = await CosmosNetwork.start()
-  await using place = await Place.make()
+  await using place = await Place.make({ environment: { PATH: `${network.homes}:${process.env['PATH']}` } })
   const program = join(network.homes, 'chaind')
-  // A script would be stored with its release. `env` starts the node, and `false` exits at once.
+  // `env` starts the node, and `false` exits at once.
   const install = (name: string) => {
     rmSync(program, { force: true })
     copyFileSync(`/usr/bin/${name}`, program)
   }
   install('env')
-  await startBehindSentry(place, network, { run: [program, ...minidWith([])] })
+  await startBehindSentry(place, network, { run: ['chaind', ...minidWith([])] })
 
   install('false')
   const { exitCode, stdout, stderr } = await place.run(['deploy'])
