@@ -83,7 +83,8 @@ function ofOtherKinds(component: Component): readonly Path[] {
     case 'chain': {
       const ofOwnNodes =
         'autoscaling.memoryPercent autoscaling.peers autoscaling.syncLagBlocks autoscaling.poolTransactions'
-      return [...ofBackup, ...(isEthereum(component) ? paths(ofOwnNodes) : [])]
+      const ofBalancer = component.loadBalancers.p2p ? [] : paths('loadBalancers.publicP2pPort')
+      return [...ofBackup, ...ofBalancer, ...(isEthereum(component) ? paths(ofOwnNodes) : [])]
     }
     case 'cache':
       return [...ofBackup, ...(component.replicas < 3 ? paths('ports.sentinel ports.master proxy') : [])]
