@@ -247,7 +247,7 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'second-signer',
-    minutes: 22,
+    minutes: 25,
     waits: true,
     sources: ['packages/facts/src/keys', 'packages/rollout/src/safety', 'packages/local/src/supervisor'],
     project: 'chains',

@@ -96,6 +96,29 @@ test('a key without a witness pages, and starts by itself or with consent', { ti
   await restart
 })
 
+test('down and up do not forget a power cut', { timeout }, async (context) => {
+  needsProgram(context, 'minid')
+  await using network = await CosmosNetwork.start()
+  await using place = await Place.make()
+  const { replica, log } = await runValidator(network, place)
+  const starts = () => log().match(/"event":"started","replica":"validator-0"/g)?.length
+
+  await place.cutPower()
+  await network.stopOthers()
+  await place.done(['down', '--yes'])
+  expect(await outcomeOf(place, ['up', '--detach'])).toEqual([1, expect.stringContaining('validator-0 is kept idle')])
+  expect(starts()).toBe(1)
+  await network.startOthers(versions.v1)
+  await expect.poll(() => replica()?.readiness.state, patiently).toBe('ready')
+
+  // An orderly stop of the cleared key is no power cut.
+  await place.done(['down', '--yes'])
+  const checks = () => log().match(/checked the key after a power cut/g)?.length
+  const earlierChecks = checks()
+  await place.done(['up', '--detach'])
+  expect([starts(), checks()]).toEqual([3, earlierChecks])
+})
+
 test('a halted chain returns if the sentry is in sync with a peer outside the stack', { timeout }, async (context) => {
   needsProgram(context, 'minid')
   await using network = await CosmosNetwork.start()

@@ -11,6 +11,8 @@ export interface Observation {
   readonly lostNodes?: readonly string[] | undefined
   /** Whether nothing runs on the one machine of the stack, as after a reboot. A warning says so. */
   readonly isAllStopped?: boolean | undefined
+  /** The replicas whose keys the target checks before their next start, because of a power cut. They may have been removed since. */
+  readonly unclearedKeys?: readonly string[] | undefined
   /** When the Docker engine of the machine was last found to be down, or to have restarted. */
   readonly engineOutageAtMs?: number | undefined
   /** Conditions that machines of the release report: `node3 has DiskPressure: …`. The replicas there may still serve. */
@@ -90,6 +92,8 @@ export interface ObservedReplica {
   readonly lostData?: readonly string[] | undefined
   /** Whether it was stopped through Docker, and no user has confirmed that with `windlass stop`. */
   readonly isStoppedOutside?: true | undefined
+  /** When the target stopped it because its key has voted elsewhere. */
+  readonly heldAtMs?: number | undefined
   /** When it was last killed because it had not stopped in time, if the target knows that. */
   readonly killedAtMs?: number | undefined
   /** Resident memory in bytes, if the target knows it. */

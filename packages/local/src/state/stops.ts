@@ -4,6 +4,7 @@ import { deleteOwn } from '@windlass/data/own-files'
 import type { KeptStop } from '@windlass/target/target'
 import { z } from 'zod'
 import { writeFileAtomic } from '../files/atomic-file.ts'
+import { fileAt } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
 import { defineFile } from '../files/record-file.ts'
 import type { DesiredReplica } from './desired-set.ts'
@@ -62,6 +63,11 @@ export function isStoppedForKey(home: Home, replica: string): boolean {
 /** Whether the replica was held back at its start, because its key voted elsewhere. */
 export function isHeldByVoteGuard(home: Home, replica: string): boolean {
   return authorOf(home, replica) === 'boot-guard'
+}
+
+/** When the vote guard stopped a replica that it holds. */
+export function heldAtMs(home: Home, replica: string): number | undefined {
+  return isHeldByVoteGuard(home, replica) ? fileAt(recordOf(home, replica))?.mtimeMs : undefined
 }
 
 function authorOf(home: Home, replica: string): unknown {

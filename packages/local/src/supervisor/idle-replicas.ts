@@ -1,10 +1,11 @@
 import { uptime } from 'node:os'
 import { join } from 'node:path'
+import { stoppedReason } from '@windlass/target/observation'
 import { fileAt } from '../files/file-facts.ts'
 import { fileOfName, type Home } from '../files/home.ts'
 import { isOfThisBoot, isRunning } from '../processes/process-identity.ts'
 import type { DesiredReplica, DesiredSet } from '../state/desired-set.ts'
-import type { SetStatus } from '../state/set-status.ts'
+import type { ReplicaStatus, SetStatus } from '../state/set-status.ts'
 import { isStopped } from '../state/stops.ts'
 
 /** A command starts a supervisor within this time after it has written a set. */
@@ -23,6 +24,15 @@ export function idleReplicas(
   desired: DesiredSet,
   status: SetStatus | undefined,
 ): readonly DesiredReplica[] {
-  const running = status?.replicas.filter(({ process }) => process && isOfThisBoot(process) && isRunning(process)) ?? []
+  const running = status?.replicas.filter(hasProcess) ?? []
   return desired.replicas.filter(({ name }) => !isStopped(home, name) && !running.some((one) => one.name === name))
+}
+
+/** Names the replicas that the previous supervisor was meant to run, and that have no process. */
+export function endedReplicas({ replicas }: SetStatus): readonly string[] {
+  return replicas.filter((one) => !hasProcess(one) && one.readiness.reason !== stoppedReason).map(({ name }) => name)
+}
+
+function hasProcess({ process }: ReplicaStatus): boolean {
+  return process !== null && isOfThisBoot(process) && isRunning(process)
 }

@@ -252,7 +252,7 @@ export class ReplicaRunner {
     const started = { process: handle.identity, run, startedAtMs: Date.now(), digest, revision }
     // Record the process before anything else: an unrecorded process could not be stopped.
     this.#find(starting, { ...started, stopGraceMs, stopSignal })
-    this.#context.powerCut.forget(wanted.name)
+    this.#context.powerCut.noteStart(wanted.name)
     this.#context.log('started', { replica: wanted.name, pid: handle.identity.pid, revision })
     if (isOwnProgram(launch))
       this.#context.writes.follow(wanted.name, { pid: handle.identity.pid, launch, launchedAtMs })

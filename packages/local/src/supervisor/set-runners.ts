@@ -4,7 +4,7 @@ import { phases } from '@windlass/target/resource'
 import type { DesiredSet } from '../state/desired-set.ts'
 import { type SetStatus, statusPath } from '../state/set-status.ts'
 import { readStartRules, type StartRules } from '../state/start-rules.ts'
-import { idleReplicas, isJustWritten } from './idle-replicas.ts'
+import { endedReplicas, idleReplicas, isJustWritten } from './idle-replicas.ts'
 import { interrupted } from './judge-end.ts'
 import type { RunnerContext, RunningReplicas } from './runner-context.ts'
 import { createSetRunner, type SetRunner } from './set-runner.ts'
@@ -49,6 +49,8 @@ export class SetRunners {
   /** Takes over a set from the previous supervisor. */
   adopt(status: SetStatus): void {
     this.#adoptedStatuses.set(status.id, status)
+    // The command that has started this supervisor may already have stopped or removed them.
+    for (const name of endedReplicas(status)) this.#context.powerCut.noteIdle(status, name)
     this.#addRunner(status)
   }
 
@@ -118,7 +120,7 @@ export class SetRunners {
 /** Notes the replicas of a set that a new supervisor finds without a process, as after a boot. */
 function noteIdle(context: RunnerContext, set: DesiredSet, status: SetStatus | undefined): void {
   const isCommanded = isJustWritten(context.home, set, status)
-  // A command checks the keys of a set that it creates, as after `down`.
+  // A command checks the keys of a set that it creates, as after `down`. Those that a power cut has hit are still marked.
   if (isCommanded && set.generation === 1) return
   for (const { name, revision } of idleReplicas(context.home, set, status)) {
     context.powerCut.noteIdle(set, name)

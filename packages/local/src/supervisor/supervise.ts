@@ -40,9 +40,7 @@ export async function supervise(options: {
     running: () => runners.runningReplicas().values(),
     onError: (set, error) => log('cannot carry written files', { set, error: describeError(error) }),
   })
-  using powerCut = new PowerCutGuard(home, (replica, answer) =>
-    log('checked the key after a power cut', { replica, ...answer }),
-  )
+  using powerCut = new PowerCutGuard(home, log)
   const context = {
     home,
     log,

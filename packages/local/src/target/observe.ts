@@ -21,8 +21,9 @@ import { hasFoundDoppelganger } from '../state/doppelgangers.ts'
 import { failedRunOf } from '../state/failed-runs.ts'
 import { decodeReadiness, type ReplicaStatus, readSetStatuses, type SetStatus } from '../state/set-status.ts'
 import { swapOrdinal } from '../state/side-by-side.ts'
-import { isHeldByVoteGuard, isStopped, isStoppedOutside } from '../state/stops.ts'
+import { heldAtMs, isHeldByVoteGuard, isStopped, isStoppedOutside } from '../state/stops.ts'
 import { presentSupervisor, type Supervisor } from '../state/supervisor-claim.ts'
+import { listUncleared } from '../state/uncleared-keys.ts'
 import { engineOutageAtMs } from '../supervisor/engine-outage.ts'
 import { lostDataOf } from '../supervisor/guards/data-guard.ts'
 import { endInWords, restsForGood } from '../supervisor/judge-end.ts'
@@ -43,10 +44,12 @@ export async function observeHome(home: Home, signal: AbortSignal): Promise<Obse
     ),
   )
   const resources = observed.filter(({ replicas, stopped }) => replicas.length > 0 || stopped)
+  const uncleared = listUncleared(home)
+  const found = { atMs: nowMs, resources, unclearedKeys: uncleared.length > 0 ? uncleared : undefined }
   if (supervisor !== undefined || resources.length === 0)
-    return { atMs: nowMs, resources, warnings: [], engineOutageAtMs: engineOutageAtMs(home) }
+    return { ...found, warnings: [], engineOutageAtMs: engineOutageAtMs(home) }
   const runs = resources.some(({ replicas }) => replicas.some(({ readiness }) => readiness.reason === 'Unsupervised'))
-  return { atMs: nowMs, resources, warnings: [runs ? unsupervised : allStopped], isAllStopped: !runs }
+  return { ...found, warnings: [runs ? unsupervised : allStopped], isAllStopped: !runs }
 }
 
 const allStopped = 'Everything has stopped, as after a reboot: run `windlass up`.'
@@ -115,6 +118,7 @@ async function observeReplica(view: ReplicaView): Promise<ObservedReplica> {
     lostData: lostData.length > 0 ? lostData : undefined,
     isStoppedOutside:
       (wanted && readiness.reason === stoppedReason && isStoppedOutside(view.home, wanted.name)) || undefined,
+    heldAtMs: wanted && heldAtMs(view.home, wanted.name),
     restarts: seen?.restarts ?? 0,
     killedAtMs: lastKillMs(view),
     memoryBytes: measured && residentBytes(measured),

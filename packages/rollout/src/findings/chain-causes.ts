@@ -132,7 +132,12 @@ export const chainCauses = {
     { severity: 'unhealthy', notify: 'at-once', runbook: null },
     'A spare may have taken over while the machine was down. The node starts by itself once a witness clears its key.',
     task('Give the sentries their peers back, or deploy a `reference` that answers.'),
-    run('Only if the key certainly runs nowhere else, start it now.', 'restart', replica, '--accept-double-signing'),
+    run(
+      'Only if you have made sure that no spare runs with the key, start it now.',
+      'restart',
+      replica,
+      '--accept-double-signing',
+    ),
   ),
   'key-idle': row(
     { severity: 'healthy', notify: 'if-lasting', runbook: null, whileHealthy: 'note' },

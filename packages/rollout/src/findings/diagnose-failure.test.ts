@@ -1,4 +1,5 @@
 import type { NodeFacts } from '@windlass/facts/chain-facts'
+import { noPeersCondition } from '@windlass/facts/gate-state'
 import { type Readiness, withCondition } from '@windlass/target/observation'
 import { describe, expect, it } from 'vitest'
 import { answering, hashOf, recorded, silent } from '../../testing/recorded-facts.ts'
@@ -272,4 +273,10 @@ describe('the paragraph', () => {
     const paragraph = failureParagraph({ release: 7, operations: [], diagnosis: diagnoseFailure(job), input: job })
     expect(paragraph).toBe('node-0 failed: it exited with code 1. Release 7 stopped.')
   })
+})
+
+it('names the key that waits after a power cut, if its witness is cut off', () => {
+  const readiness = { state: 'failed', reason: 'NoWitness' } as const
+  const { cause, finding } = diagnoseFailure(input({ readiness, failure: { condition: noPeersCondition } }))
+  expect([cause, finding]).toEqual(['key-unchecked', expect.stringContaining('node-0 is kept idle until a witness')])
 })

@@ -3,7 +3,7 @@ import { answeringNodes } from '@windlass/facts/chain-facts'
 import { nodeFindings } from '@windlass/facts/chain-findings'
 import { noPeersCondition, standstillCondition } from '@windlass/facts/gate-state'
 import { sharedKeyCondition } from '@windlass/facts/shared-keys'
-import { decodeReason } from '@windlass/target/condition'
+import { awaitsKeyCheck, decodeReason } from '@windlass/target/condition'
 import type { Observation, ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import { isJobWorkload, type Rendered } from '@windlass/target/resource'
 import { harmCondition } from '../gates/earlier-nodes.ts'
@@ -51,7 +51,7 @@ export const failedRequestCondition = 'FailsRequest'
  */
 export function diagnoseFailure(input: DiagnosisInput): Diagnosis {
   const { failure } = input
-  const found = refusal(failure) ?? stall(input) ?? explanationIn(input)
+  const found = refusal(failure) ?? idleKey(input) ?? stall(input) ?? explanationIn(input)
   if (found === undefined) {
     const finding = `${failure.component ?? 'The release'}: ${failure.detail}.`
     return { cause: failure.cause, replica: replicaOfFailedRequest(input), finding }
@@ -84,6 +84,26 @@ const refusals: Readonly<Record<string, readonly [cause: Cause, what: string]>> 
 function refusal({ code = '', component, detail }: Failure): Explanation | undefined {
   const known = Object.hasOwn(refusals, code) ? refusals[code] : undefined
   return known && { cause: known[0], facts: `${known[1]} ${component ?? 'the release'}: ${detail}` }
+}
+
+/** Explains a failure of nodes that get no blocks while a key waits for them after a power cut. */
+function idleKey(input: DiagnosisInput): Explanation | undefined {
+  const idle = keyAwaitingBlocks(input)
+  if (idle === undefined) return undefined
+  const facts = `${input.failure.detail}. ${idle.name} is kept idle until a witness can say whether its key signs elsewhere`
+  return { cause: 'key-unchecked', facts }
+}
+
+/** Finds a signer that waits for a witness, if the failure is that nodes are cut off or stand still. */
+export function keyAwaitingBlocks({
+  failure,
+  observation,
+}: Pick<DiagnosisInput, 'failure' | 'observation'>): ObservedReplica | undefined {
+  const { code, condition, excuse } = failure
+  const lacksBlocks =
+    condition === noPeersCondition || condition === standstillCondition || excuse === 'stalled-network'
+  if (code !== undefined || !lacksBlocks) return undefined
+  return observation?.resources.flatMap(({ replicas }) => replicas).find(awaitsKeyCheck)
 }
 
 /** Explains a failure in which all nodes stalled at the same head, so that no single node is at fault. */

@@ -52,7 +52,7 @@ export function witnessesOf({ target, clock, signal }: TargetContext, search: Wi
     .flatMap(({ stopped = [] }) => stopped)
     .flatMap(({ addresses }) => Object.values(addresses))
   // A validator often leaves the reference to its sentries.
-  const sentries = cometBftChains(rendered.workloads).filter(({ spec }) => spec.custom?.signs === false)
+  const sentries = sentryChains(rendered.workloads)
   const references = [search.spec.reference ?? sentries.flatMap(({ spec }) => spec.reference ?? [])]
     .flat()
     .map((reference, index, all) => {
@@ -75,6 +75,11 @@ export function nodeWitnessesOf(
     const nodes = spec.external ? externalNodes(spec) : (observed?.replicas ?? [])
     return nodes.map(({ name, ordinal }) => ({ ...chain, name, ordinal }))
   })
+}
+
+/** Selects the CometBFT workloads that do not vote. */
+export function sentryChains(workloads: readonly Workload[]) {
+  return cometBftChains(workloads).filter(({ spec }) => spec.custom?.signs === false)
 }
 
 function cometBftChains(workloads: readonly Workload[]) {

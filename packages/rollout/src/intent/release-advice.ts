@@ -6,6 +6,7 @@ import type { ChangeContext } from '../change/change-context.ts'
 import { correction, repetition } from '../change/checked-advice.ts'
 import type { Ending, ProposedStep } from '../change/intent.ts'
 import type { Evidence } from '../findings/collect-evidence.ts'
+import { keyAwaitingBlocks } from '../findings/diagnose-failure.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import { refuseObstacles } from '../plan/plan.ts'
 import { stoppedNeed } from '../plan/replica-state.ts'
@@ -120,8 +121,9 @@ function idleKeyAdvice({ failure, observation }: Evidence, afterwards: Command |
     const task = `if the key is to run here, stop the other signer for good and run \`windlass start ${held.name}\``
     return [{ kind: 'person', task, afterwards }]
   }
-  if (failure.code !== 'WINDLASS_KEY_UNCHECKED' || !resources.some(({ replicas }) => replicas.some(awaitsKeyCheck)))
-    return []
+  const isRefused =
+    failure.code === 'WINDLASS_KEY_UNCHECKED' && resources.some(({ replicas }) => replicas.some(awaitsKeyCheck))
+  if (!isRefused && !keyAwaitingBlocks({ failure, observation })) return []
   return [
     { kind: 'person', task: 'give the sentries their peers back, or name a `reference` that answers', afterwards },
   ]

@@ -1,8 +1,14 @@
-import type { ObservedResource } from '@windlass/target/observation'
+import {
+  type ObservedReplica,
+  type ObservedResource,
+  stoppedReadiness,
+  withCondition,
+} from '@windlass/target/observation'
 import { expect, test } from 'vitest'
 import { watched } from '../../testing/watched-release.ts'
 import type { ReleaseSnapshot } from '../findings/snapshot.ts'
 import type { AskedRoute } from '../routes/send-request.ts'
+import { troublesIn } from './troubles.ts'
 import { Watch } from './watch.ts'
 import { watchStateSchema } from './watch-state.ts'
 
@@ -68,4 +74,36 @@ test.each(['silent', 'unserved'] as const)('the alarm of a route is not over whi
   expect(showRoute('fails')).toHaveLength(1)
   expect(showRoute(next)).toEqual([])
   expect(showRoute('answers')).toEqual([expect.stringMatching(/^Over/)])
+})
+
+/** Changes the first replica of `node`, and lists it as running or as stopped. */
+function withSigner(snapshot: ReleaseSnapshot, changes: Partial<ObservedReplica>): ReleaseSnapshot {
+  const { observation } = snapshot
+  const change = (resource: ObservedResource): ObservedResource => {
+    const [first, ...others] = resource.replicas
+    if (resource.component !== 'node' || first === undefined) return resource
+    const signer = { ...first, ...changes }
+    return signer.readiness.condition.kind === 'stopped'
+      ? { ...resource, replicas: others, stopped: [signer] }
+      : { ...resource, replicas: [signer, ...others] }
+  }
+  return { ...snapshot, observation: observation && { ...observation, resources: observation.resources.map(change) } }
+}
+
+test('each stop for a second signer pages, even if no poll has seen the end of the previous one', async () => {
+  const well = await (await watched()).snapshot()
+  const show = watcherFrom(well)
+  const showHold = (heldAtMs: number) =>
+    show(withSigner(well, { readiness: stoppedReadiness(0, 'vote-guard'), heldAtMs }))
+  const page = [expect.stringContaining('node-0 has found a doppelganger')]
+  expect([showHold(1), showHold(1), showHold(2)]).toEqual([page, [], page])
+})
+
+test('the page for an idle key names the safe step first, and the consent with its condition', async () => {
+  const readiness = withCondition({ state: 'failed', reason: 'NoWitness', detail: '', sinceMs: 0 })
+  const snapshot = withSigner(await (await watched()).snapshot(), { readiness })
+  const troubles = troublesIn(snapshot, { windlass: (command) => `windlass ${command}` })
+  expect(troubles.find(({ facts }) => facts.includes('is kept idle'))?.next).toMatch(
+    /^Give the sentries .* Only if .* no spare runs .*: windlass restart node-0 --accept-double-signing$/,
+  )
 })

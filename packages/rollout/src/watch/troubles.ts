@@ -16,6 +16,7 @@ import type { Action } from '../records/action-history.ts'
 import { expectedRelease } from '../records/history.ts'
 import { watcherIn } from '../records/release.ts'
 import { nextStepLine } from '../records/verdict-schema.ts'
+import { flagOf } from '../store/consent.ts'
 
 /** The problems that incidents treat differently from others. */
 type TroubleKind =
@@ -53,7 +54,7 @@ export interface Trouble {
   /** One sentence. */
   readonly facts: string
   readonly likely: string
-  /** The command to run first. */
+  /** What to do first, which is usually a command. */
   readonly next: string
 }
 
@@ -107,10 +108,19 @@ function kindOf({ cause, replica }: Finding): TroubleKind | undefined {
 
 function adviceOf(finding: Finding, snapshot: ReleaseSnapshot, words: CommandWords): Pick<Trouble, 'likely' | 'next'> {
   const commands = nextSteps(finding).filter(({ command }) => command)
+  // This consent can cost the stake, so it follows the safe steps, and comes with its condition.
+  if (commands[0]?.command?.arguments.includes(flagOf('double-signing'))) {
+    const { likely, steps } = adviceOn(finding, words)
+    return { likely, next: steps.map(stepInWords).join(' ') }
+  }
   const ofCanary = finding.cause === 'cut-off' ? canaryAdvice(snapshot, words) : undefined
   const { likely, steps } = ofCanary ?? adviceOn(finding, words, commands)
   const ofVerdict = finding.cause === 'release-failed' ? advisedStep(snapshot, words) : undefined
   return { likely, next: ofVerdict ?? steps[0]?.command ?? words.windlass('diagnose') }
+}
+
+function stepInWords({ what, command }: Advice['steps'][number]): string {
+  return command === undefined ? what : `${what.replace(/\.$/, '')}: ${command}`
 }
 
 /** Returns the step that the verdict of the newest release names, if that has failed. */

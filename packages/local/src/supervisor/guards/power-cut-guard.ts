@@ -1,8 +1,10 @@
 import { uptime } from 'node:os'
+import { describeError } from '@windlass/errors/describe-error'
 import type { Home } from '../../files/home.ts'
 import type { DesiredSet } from '../../state/desired-set.ts'
 import type { ReplicaStatus } from '../../state/set-status.ts'
 import { isStopped, recordStop } from '../../state/stops.ts'
+import { forgetUncleared, isUncleared, markUncleared } from '../../state/uncleared-keys.ts'
 import type { HealthFinding } from '../watch-health.ts'
 import { type Answer, askChain, mayVote, type SignerStart } from './key-check-program.ts'
 
@@ -13,7 +15,7 @@ const retryMs = 10_000
 const freshMs = 60_000
 const firstAnswer: Answer = { state: 'waiting', reason: 'the witnesses are being asked' }
 
-type AnswerListener = (replica: string, answer: Answer) => void
+type Log = (event: string, facts: Readonly<Record<string, unknown>>) => void
 
 /** One run of the program of the check. */
 interface Check {
@@ -35,35 +37,42 @@ interface IdleReplica {
  */
 export class PowerCutGuard implements Disposable {
   readonly #home: Home
-  readonly #onAnswer: AnswerListener
+  readonly #log: Log
   readonly #idle = new Map<string, IdleReplica>()
 
-  constructor(home: Home, onAnswer: AnswerListener) {
+  constructor(home: Home, log: Log) {
     this.#home = home
-    this.#onAnswer = onAnswer
+    this.#log = log
   }
 
-  noteIdle({ id, generation }: DesiredSet, replica: string): void {
+  /** Begins the guard of a replica. It lasts until the replica starts, also under later supervisors. */
+  noteIdle({ id, generation }: Pick<DesiredSet, 'id' | 'generation'>, replica: string): void {
     this.#idle.set(replica, { setId: id, generation })
+    try {
+      if (mayVote(this.#home, id)) markUncleared(this.#home, replica)
+    } catch (error) {
+      // On a full disk, at least this supervisor guards the key.
+      this.#log('cannot record that the key is not cleared', { replica, error: describeError(error) })
+    }
   }
 
   /** Ends the guard of a replica. Its later starts are ordinary ones. */
-  forget(replica: string): void {
+  noteStart(replica: string): void {
     this.#idle.get(replica)?.check?.stop.abort()
-    this.#idle.delete(replica)
+    if (this.#idle.delete(replica)) forgetUncleared(this.#home, replica)
   }
 
-  /** Follows the commands: `start` checks a stopped key itself, and any other change may bring a new witness or a consent. */
+  /** Follows the commands. None of them ends a guard, but each may bring a new witness or a consent, and so ends a check. */
   follow(desiredSets: readonly DesiredSet[]): void {
+    for (const set of desiredSets)
+      for (const { name } of set.replicas)
+        if (!this.#idle.has(name) && isUncleared(this.#home, name)) this.noteIdle(set, name)
     for (const [replica, idle] of this.#idle) {
       const set = desiredSets.find(({ id }) => id === idle.setId)
-      if (set === undefined) continue
-      if (isStopped(this.#home, replica) || !set.replicas.some(({ name }) => name === replica)) this.forget(replica)
-      else if (set.generation !== idle.generation) {
-        idle.check?.stop.abort()
-        idle.check = undefined
-        idle.generation = set.generation
-      }
+      if (set === undefined || (set.generation === idle.generation && !isStopped(this.#home, replica))) continue
+      idle.check?.stop.abort()
+      idle.check = undefined
+      idle.generation = set.generation
     }
   }
 
@@ -86,7 +95,7 @@ export class PowerCutGuard implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    for (const replica of this.#idle.keys()) this.forget(replica)
+    for (const { check } of this.#idle.values()) check?.stop.abort()
   }
 
   #begin(start: SignerStart, earlier: Answer | undefined): Check {
@@ -102,7 +111,7 @@ export class PowerCutGuard implements Disposable {
     let last: Answer = { state: 'unknown', reason: 'the check has ended without an answer' }
     for await (const answer of askChain(this.#home, start, question)) {
       if (signal.aborted) return
-      this.#onAnswer(start.wanted.name, answer)
+      this.#log('checked the key after a power cut', { replica: start.wanted.name, ...answer })
       if (answer.state !== 'waiting' && answer.state !== 'unwitnessed') {
         last = answer
         break
@@ -125,7 +134,7 @@ function isOutdated({ answer, endedAtMs }: Check): boolean {
 function findingOf({ state, reason = '' }: Answer, replica: string): HealthFinding {
   if (state === 'unwitnessed') return { state: 'failed', reason: 'NoWitness', detail: reason }
   if (state !== 'unknown') return { state: 'progressing', reason: 'KeyCheck', detail: reason }
-  const remedy = `Run \`windlass stop ${replica}\` and \`windlass start ${replica}\`, which checks the key itself.`
+  const remedy = `Run \`windlass restart ${replica}\`, which sets the check up again.`
   return { state: 'failed', reason: 'StartFailed', detail: `Its key cannot be checked: ${reason}. ${remedy}` }
 }
 

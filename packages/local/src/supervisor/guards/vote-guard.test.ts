@@ -7,8 +7,8 @@ import { fileOfName } from '../../files/home.ts'
 import { identifyProcess } from '../../processes/process-identity.ts'
 import { bootCheckFile } from '../../state/boot-check-record.ts'
 import type { ReplicaStatus, SetStatus } from '../../state/set-status.ts'
-import { isStopped, recordStop } from '../../state/stops.ts'
-import { idleReplicas, isJustWritten } from '../idle-replicas.ts'
+import { forgetStop, isStopped, recordStop } from '../../state/stops.ts'
+import { endedReplicas, idleReplicas, isJustWritten } from '../idle-replicas.ts'
 import type { RunnerContext, SetFacts } from '../runner-context.ts'
 import { PowerCutGuard } from './power-cut-guard.ts'
 import { guardVotes } from './vote-guard.ts'
@@ -28,7 +28,7 @@ function signer(script: string, sets = ['processes/node']) {
   )
   const answers: Record<string, unknown>[] = []
   const log: RunnerContext['log'] = (_, fields) => void answers.push({ ...fields })
-  const powerCut = new PowerCutGuard(home, (_, answer) => log('', { ...answer }))
+  const powerCut = new PowerCutGuard(home, log)
   onTestFinished(() => powerCut[Symbol.dispose]())
   const context = { home, log, powerCut } as RunnerContext
   const onHold = vi.fn()
@@ -134,7 +134,7 @@ describe('after a power cut', () => {
     [says('waiting') + staysAlive, { state: 'progressing', reason: 'KeyCheck', detail: '' }],
     [says('unwitnessed') + staysAlive, { state: 'failed', reason: 'NoWitness' }],
     [says('waiting'), { state: 'failed', detail: expect.stringContaining('without an answer') }],
-    ['process.exit(3)', { state: 'failed', detail: expect.stringContaining('`windlass stop node-0`') }],
+    ['process.exit(3)', { state: 'failed', detail: expect.stringContaining('`windlass restart node-0`') }],
   ])('the signer stays idle after the check `%s`', async (script, finding) => {
     const { home, obstacle } = idleSigner(script)
     expect(obstacle()).toMatchObject({ reason: 'KeyCheck' })
@@ -150,11 +150,37 @@ describe('after a power cut', () => {
     expect(obstacle()).toMatchObject({ reason: 'KeyCheck' })
   })
 
-  test('a foreign vote stops it, and `start` is not checked twice', async () => {
+  test('a foreign vote stops it, and `start` begins a new check', async () => {
     const { home, set, powerCut, obstacle } = idleSigner(says('yes'))
     await expect.poll(() => obstacle() && isStopped(home, 'node-0')).toBe(true)
     powerCut.follow([set])
-    expect(obstacle()).toBeUndefined()
+    forgetStop(home, 'node-0')
+    expect(obstacle()).toMatchObject({ reason: 'KeyCheck' })
+  })
+
+  test('the guard outlasts a removal and its supervisor, and ends with a start', () => {
+    const { home, set, powerCut } = idleSigner(staysAlive)
+    powerCut.follow([{ ...set, generation: set.generation + 1, replicas: [] }])
+    const isGuardedByNextSupervisor = () => {
+      using next = new PowerCutGuard(home, () => undefined)
+      next.follow([set])
+      const status = { run: 0, exits: [] } as unknown as ReplicaStatus
+      return next.findObstacle({ set, wanted: desiredReplica(home), status }) !== undefined
+    }
+    expect([isGuardedByNextSupervisor(), isGuardedByNextSupervisor()]).toEqual([true, true])
+    powerCut.noteStart('node-0')
+    expect(isGuardedByNextSupervisor()).toBe(false)
+  })
+
+  test('the last status shows which replicas it has hit, whatever a command has asked for since', () => {
+    const running = identifyProcess(process.pid)
+    const replicas = [
+      { name: 'adopted', process: running, readiness: { reason: 'Ready' } },
+      { name: 'hit', process: { ...running, pid: 2 ** 30 }, readiness: { reason: 'Ready' } },
+      { name: 'crashed', process: null, readiness: { reason: 'BackOff' } },
+      { name: 'stopped', process: null, readiness: { reason: 'StoppedByUser' } },
+    ]
+    expect(endedReplicas({ replicas } as unknown as SetStatus)).toEqual(['hit', 'crashed'])
   })
 
   test('a change of its set begins a new check', async () => {

@@ -18,9 +18,9 @@ export function withSignerFindings(findings: readonly Finding[], snapshot: Relea
 }
 
 function doppelgangers({ component, stopped = [] }: ObservedResource): readonly Finding[] {
-  return stopped.filter(hasDoppelganger).map(({ name, readiness }) => {
+  return stopped.filter(hasDoppelganger).map(({ name, readiness, heldAtMs }) => {
     const facts = `${name} ${readiness.detail}`
-    return findingFor('doppelganger', { component, replica: name, facts, suspects: [] })
+    return findingFor('doppelganger', { component, replica: name, facts, suspects: [], occurrence: heldAtMs })
   })
 }
 

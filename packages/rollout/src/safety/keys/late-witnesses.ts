@@ -80,8 +80,14 @@ export class LateWitnesses {
     const { clock } = facts.changeContext
     if (clock.nowMs() - this.#planned.atMs > freshMs) await refuseNewVotes(facts, holder)
     if (planned.unverified.length + planned.checkedReplicas.length === 0) return
-    const result = await this.#askSentries({ ...facts, holder }, planned, report)
-    const checkedAtMs = result === planned ? this.#planned.atMs : clock.nowMs()
+    const asked = await this.#askSentries({ ...facts, holder }, planned, report)
+    // After a power cut, the guard of the target starts no key unchecked.
+    const { unclearedKeys = [] } = facts.situation.observation
+    const result = {
+      ...asked,
+      unverified: asked.unverified.filter(({ replica = '' }) => !unclearedKeys.includes(replica)),
+    }
+    const checkedAtMs = asked === planned ? this.#planned.atMs : clock.nowMs()
     // The records precede the start, so that they survive a killed command.
     await this.#record(async () => {
       await recordKeyChecks(facts.changeContext, result)

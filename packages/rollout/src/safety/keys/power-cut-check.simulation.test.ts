@@ -174,6 +174,21 @@ test.each<[string, Partial<Story>, string, number]>([
   expect(afterMs).toBeLessThanOrEqual(withinMs)
 })
 
+test.each(['stopped', 'removed'])('a key keeps waiting while its only witness is %s', async (how) => {
+  const cut = await cutPower({ ...plain, hasSpare: true, reference: undefined })
+  const { target } = cut.chain.simulation
+  const observe = target.observe.bind(target)
+  target.observe = async (options) => {
+    const observation = await observe(options)
+    const resources = observation.resources.flatMap((one) => {
+      if (one.component !== 'sentry') return one
+      return how === 'removed' ? [] : { ...one, replicas: [], stopped: one.replicas }
+    })
+    return { ...observation, resources }
+  }
+  expect((await boot(cut)).answer).toEqual({ state: 'unwitnessed', reason: expect.stringContaining('start sentry') })
+})
+
 test.each([
   [consentMs, 'excused'],
   [-1, 'unwitnessed'],

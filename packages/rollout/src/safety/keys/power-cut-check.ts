@@ -2,7 +2,7 @@ import { askForeignVotes, askStandstill, type VoteQuery, type Witness } from '@w
 import type { NodeBaselines } from '@windlass/facts/node-baseline'
 import { readBaseline } from '../../gates/baseline-record.ts'
 import { isStartAccepted } from '../../gates/own-votes.ts'
-import { voteQueryOf, witnessesOf } from '../../gates/voter-witnesses.ts'
+import { sentryChains, voteQueryOf, witnessesOf } from '../../gates/voter-witnesses.ts'
 import type { TargetContext } from '../../store/target-context.ts'
 import { pollPauseMs } from './catch-up.ts'
 import { findGuardedSigner, type GuardedSigner, hasVoted } from './guarded-signer.ts'
@@ -65,11 +65,12 @@ async function askOnce(
   if (own === undefined) return excused('it has not voted with a key of its own')
 
   const seen = await progress.look(witnessesOf(context, signer), { observation, networks: own.networks })
-  const witnesses = seen.witnesses.filter(({ name }) => !waitsFor(signer, name))
+  const witnesses = seen.witnesses.filter(({ name }) => !waitsFor(signer, resourceOf(signer, name)))
   // The other validators of the stack wait for a witness too.
   const unstopped = observation.resources.flatMap(({ replicas }) => replicas).map(({ name }) => name)
-  if (witnesses.every(({ name }) => unstopped.includes(name) && voterQueryOf(context, name, recorded)))
-    return excused('the stack has no witness')
+  const hasNoWitness = witnesses.every(({ name }) => unstopped.includes(name) && voterQueryOf(context, name, recorded))
+  const absent = hasNoWitness ? absentSentries(signer) : []
+  if (hasNoWitness && absent.length === 0) return excused('the stack has no witness')
 
   const query = {
     ...own,
@@ -79,9 +80,13 @@ async function askOnce(
   const answer =
     seen.upToDate.length > 0 ? await askForeignVotes(seen.upToDate, { ...query, needsBlock: true }) : undefined
   if (answer !== undefined && answer.state !== 'unknown') return { state: answer.state }
-  if (!seen.isStalled) return { state: 'waiting', reason: waitInWords(witnesses, seen) }
+  const awaited = absent.length > 0 ? absent : witnesses.map(({ name }) => name)
+  if (!seen.isStalled) return { state: 'waiting', reason: waitInWords(awaited, seen) }
   if (answer !== undefined) return { state: 'unwitnessed', reason: answer.reason }
-  return judgeStandstill(witnesses, query, { seen, hadThird: hadThirdOfPower(query.stackKeys, recorded, replica) })
+  const hadThird = hadThirdOfPower(query.stackKeys, recorded, replica)
+  const judged = await judgeStandstill(witnesses, query, { seen, hadThird })
+  if (judged.state !== 'unwitnessed' || absent.length === 0) return judged
+  return { state: 'unwitnessed', reason: `its only witnesses do not run, so start ${absent.join(', ')}` }
 }
 
 /** Builds the query for the key of a replica. Returns undefined unless it is known to vote with a key in its own home. */
@@ -98,17 +103,31 @@ function voterQueryOf(
   return query.keys.length > 0 && hasVoted(query, recorded[replica]) && !isBeforeGenesis ? query : undefined
 }
 
-/** Whether a node starts only after the signer, because it needs that. */
-function waitsFor({ resource, rendered, observation }: GuardedSigner, node: string): boolean {
-  const own = observation.resources.find(({ replicas }) => replicas.some(({ name }) => name === node))
+/** Names the sentries of the release that a command has stopped or removed, or has yet to start. */
+function absentSentries(signer: GuardedSigner): readonly string[] {
+  const { rendered, observation } = signer
+  const isPresent = (resource: string) =>
+    observation.resources.some(({ id, replicas }) => id === resource && replicas.length > 0)
+  return sentryChains(rendered.workloads)
+    .filter(({ resource, spec, replicas }) => !spec.external && replicas > 0 && !isPresent(resource))
+    .filter(({ resource }) => !waitsFor(signer, resource))
+    .map(({ component }) => component)
+}
+
+function resourceOf({ observation }: GuardedSigner, node: string): string | undefined {
+  return observation.resources.find(({ replicas }) => replicas.some(({ name }) => name === node))?.id
+}
+
+/** Whether a resource starts only after the signer, because it needs that. */
+function waitsFor({ resource, rendered }: GuardedSigner, other: string | undefined): boolean {
   const needsOf = (id: string | undefined) => rendered.resources.find((one) => one.id === id)?.needs ?? []
-  const needed = new Set(needsOf(own?.id))
+  const needed = new Set(needsOf(other))
   for (const id of needed) for (const next of needsOf(id)) needed.add(next)
   return needed.has(resource)
 }
 
-function waitInWords(witnesses: readonly Witness[], { advancing }: Progress): string {
-  const names = advancing.length > 0 ? advancing : witnesses.map(({ name }) => name)
+function waitInWords(witnesses: readonly string[], { advancing }: Progress): string {
+  const names = advancing.length > 0 ? advancing : witnesses
   return `it starts once ${names.join(' or ')} is up to date`
 }
 
@@ -128,7 +147,8 @@ async function judgeStandstill(
 ): Promise<PowerCutAnswer> {
   const standstill = await askStandstill(witnesses, query)
   if (standstill.foreignKeys.length > 0) return { state: 'yes' }
-  if (standstill.hasEnded) return { state: 'waiting', reason: waitInWords(witnesses, seen) }
+  const names = witnesses.map(({ name }) => name)
+  if (standstill.hasEnded) return { state: 'waiting', reason: waitInWords(names, seen) }
   if (standstill.isHaltConfirmed) return excused('the reference confirms that the chain has halted')
   if (standstill.isStackNeeded ?? hadThird) return excused('the stack has a third of the voting power')
   const connected = standstill.synced.find((name) => seen.connected.includes(name))

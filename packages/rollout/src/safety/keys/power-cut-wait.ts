@@ -39,7 +39,14 @@ export async function awaitPowerCutChecks(facts: ChangeFacts, operation: AnyOper
   if (signers.length === 0 || !(isChainGate || isOfSigner)) return
 
   const before = situation.observation.resources.flatMap(({ replicas }) => replicas)
-  const wasIdle = ({ name }: ObservedReplica) => before.some((one) => one.name === name && hasLostPower(one))
+  // A replica that was stopped has its own rules, and the plan may keep it so.
+  const stopped = [
+    ...situation.observation.resources.flatMap((resource) => resource.stopped ?? []),
+    ...(plan.keptStops ?? []),
+  ]
+  const wasIdle = ({ name }: ObservedReplica) =>
+    before.some((one) => one.name === name && hasLostPower(one)) ||
+    (situation.observation.unclearedKeys?.includes(name) === true && !stopped.some((one) => one.name === name))
   for (; ; await clock.sleep({ ms: pollMs, signal })) {
     const { resources } = await target.observe({ isQuick: true, signal })
     const own = resources.find(({ id }) => id === operation.resource)
