@@ -131,6 +131,13 @@ describe('a request', () => {
     expect(await to.connection.request(create())).toMatchObject({ status: 201 })
   })
 
+  test('that creates an object is repeated if a quota has lost a race, and does not take that for an existing object', async () => {
+    const conflict = (kind: string) => refuses(409, 'the object has been modified', { details: { kind } })
+    await using to = await opened([conflict('resourcequotas'), answers(201, {}), conflict('pods')])
+    expect(await to.connection.request(create({ answers: [409] }))).toMatchObject({ status: 201 })
+    expect(await to.connection.request(create({ answers: [409] }))).toMatchObject({ status: 409 })
+  })
+
   test('fails if the server stays unreachable', async () => {
     await using to = await opened([answers(200, {}), refuses(503, 'starting')], { patienceMs: 300 })
     await to.connection.request(get())

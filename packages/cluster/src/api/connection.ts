@@ -18,7 +18,7 @@ import {
 } from './connection/exchange.ts'
 import { readKubeContext } from './connection/kubeconfig.ts'
 import { apiStatus, isUntrusted, notApiServer, refusal, unreachable } from './connection/refusal.ts'
-import { isTransient, persist, TransientFailure } from './connection/retry.ts'
+import { isQuotaConflict, isTransient, persist, TransientFailure } from './connection/retry.ts'
 
 export interface ConnectionOptions {
   /** Kubeconfig files; for each entry, the first file that defines it wins. */
@@ -176,16 +176,13 @@ export async function openConnection(options: ConnectionOptions): Promise<Connec
   }
 
   /** Returns a transient failure; throws any other refusal. */
-  const transientReply = async (request: ApiRequest, reply: IncomingMessage): Promise<TransientFailure> => {
+  const transientReply = (request: ApiRequest, reply: IncomingMessage, body: unknown): TransientFailure => {
     const status = reply.statusCode ?? 0
-    const body = await readBody(reply)
+    const { details } = apiStatus(body)
     const { missingUser } = kube
     const error = refusal({ status, body, what: `${request.method} ${request.path}`, missingUser })
-    if (!isTransient(status, error.message, isRepeatable(request))) throw error
-    return new TransientFailure(
-      error,
-      retryAfterMs(reply.headers['retry-after'] ?? apiStatus(body).details.retryAfterSeconds),
-    )
+    if (!isQuotaConflict(status, details) && !isTransient(status, error.message, isRepeatable(request))) throw error
+    return new TransientFailure(error, retryAfterMs(reply.headers['retry-after'] ?? details.retryAfterSeconds))
   }
 
   return {
@@ -200,15 +197,16 @@ export async function openConnection(options: ConnectionOptions): Promise<Connec
       until(request, async (signal) => {
         const reply = await attempt(request, { agent: agents.short, signal, answerMs: attemptMs })
         const status = reply.statusCode ?? 0
-        if (status >= 400 && !request.answers?.includes(status)) return transientReply(request, reply)
         const body = await readBody(reply)
+        const isAnswer = () => request.answers?.includes(status) && !isQuotaConflict(status, apiStatus(body).details)
+        if (status >= 400 && !isAnswer()) return transientReply(request, reply, body)
         if (isForeign(request, status, body)) throw notApiServer(kube.cluster.server, reply, body)
         return { status, body, warnings: warningsIn(reply), serverTimeMs: dateIn(reply) }
       }),
     stream: (request) =>
       until(request, async (signal) => {
         const reply = await attempt(request, { agent: agents.long, signal })
-        if ((reply.statusCode ?? 0) >= 400) return transientReply(request, reply)
+        if ((reply.statusCode ?? 0) >= 400) return transientReply(request, reply, await readBody(reply))
         return chunks(reply, signal, request.silenceMs)
       }),
     endpoint: async () => ({

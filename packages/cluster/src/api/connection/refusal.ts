@@ -19,6 +19,7 @@ const statusSchema = z.looseObject({
           }),
         )
         .default([]),
+      kind: z.string().optional(),
       retryAfterSeconds: z.number().optional(),
     })
     .prefault({}),

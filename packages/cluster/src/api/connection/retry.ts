@@ -16,6 +16,11 @@ export function isTransient(status: number, message: string, repeatable: boolean
   return repeatable && (awayStatuses.has(status) || (status === 500 && transientFault.test(message)))
 }
 
+/** Whether the admission of a quota has lost a race. That says nothing about the requested object, which was not changed. */
+export function isQuotaConflict(status: number, { kind }: { readonly kind?: string | undefined }): boolean {
+  return status === 409 && /^(cluster)?resourcequotas$/i.test(kind ?? '')
+}
+
 const unsentCodes: ReadonlySet<string> = new Set(['ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH', 'EAI_AGAIN'])
 const brokenCodes: ReadonlySet<string> = new Set(['ECONNRESET', 'EPIPE', 'ETIMEDOUT', 'ECONNABORTED', 'UND_ERR_SOCKET'])
 
