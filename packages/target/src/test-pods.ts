@@ -14,8 +14,12 @@ export interface TestPods {
     readonly lifetimeMs: number
     readonly signal: AbortSignal
   }): Promise<TestPodStart>
-  /** Deletes a test pod. Waits for its end only if a quota has no room for its successor until then. */
-  remove(request: { readonly name: string; readonly signal: AbortSignal }): Promise<void>
+  /** Deletes a test pod, and waits for its end, because it may hold what its successor needs. That is skipped if the successor `isUrgent`. */
+  remove(request: {
+    readonly name: string
+    readonly isUrgent?: boolean | undefined
+    readonly signal: AbortSignal
+  }): Promise<void>
   /** Deletes every test pod of the stack, without waiting. Only the holder of the lock may call this. */
   removeAll(signal: AbortSignal): Promise<void>
 }

@@ -6,7 +6,7 @@ import type { IDeployment } from 'kubernetes-models/apps/v1'
 import type { IService } from 'kubernetes-models/v1'
 import { createObject, listObjects, readObject, requestDeletion } from '../api/live/collection.ts'
 import { removedFields } from '../api/live/dropped-fields.ts'
-import { isTerminating, type Live, parseResourceId, timeMs } from '../api/live/live-object.ts'
+import { isTerminating, type Live, type LiveObject, parseResourceId, timeMs } from '../api/live/live-object.ts'
 import type { SharedInformers } from '../api/live/shared-informers.ts'
 import type { NamespaceScope } from '../api/ownership.ts'
 import { wantedObject } from '../change/apply/wanted-object.ts'
@@ -54,16 +54,20 @@ export class ClusterTestPods implements TestPods {
     }
   }
 
-  async remove({ name, signal }: Parameters<TestPods['remove']>[0]): Promise<void> {
+  async remove({ name, isUrgent, signal }: Parameters<TestPods['remove']>[0]): Promise<void> {
+    const { connection } = this.#scope
     const pod = this.#started.get(name)
     this.#started.delete(name)
-    await requestDeletion(this.#scope.connection, `${podsPath(this.#scope)}/${name}`, {}, { signal })
-    if (pod === undefined) return
+    await requestDeletion(connection, `${podsPath(this.#scope)}/${name}`, {}, { signal })
+    if (isUrgent || pod === undefined) return
+    // The watch may not show the deletion yet. A pod on a lost machine is never seen to end.
+    const isRunning = ({ metadata }: LiveObject) =>
+      metadata.name === name && (!metadata.deletionTimestamp || timeMs(metadata.deletionTimestamp) > connection.now())
+    while ((await this.#pods(signal)).some(isRunning)) await delay(lookMs, undefined, { signal })
     // A ReplicaSet whose pod is refused tries again ever more slowly.
-    const successor = { ...pod, metadata: { ...pod.metadata, name: name.replace(/-test-(\w+)$/, '-next-$1') } }
-    const dryRun = () => this.#create(successor, { dryRun: 'All' }, signal)
-    await this.#whileRoomIsFreed(signal, dryRun, name).catch((error: unknown) => {
+    await this.#create(pod, { dryRun: 'All' }, signal).catch(async (error: unknown) => {
       if (!isRefusal(error)) throw error
+      if (error.code === 'CLUSTER_QUOTA_EXCEEDED') await delay(quotaLagMs, undefined, { signal })
     })
   }
 
@@ -96,30 +100,28 @@ export class ClusterTestPods implements TestPods {
     return createObject(this.#scope.connection, podsPath(this.#scope), pod, { query, answers: [409], signal })
   }
 
-  /** Repeats a request that a quota refuses, as long as pods are ending. The watch may not show yet that the pod `deleted` does. */
-  async #whileRoomIsFreed(signal: AbortSignal, request: () => Promise<unknown>, deleted?: string): Promise<void> {
-    for (let awaited = deleted; ; awaited = undefined) {
+  async #pods(signal: AbortSignal): Promise<readonly LiveObject[]> {
+    return [...(await this.#informers.list({ path: podsPath(this.#scope), detail: 'whole' }, signal)).values()]
+  }
+
+  /** Repeats a request that a quota refuses, as long as pods are ending. */
+  async #whileRoomIsFreed(signal: AbortSignal, request: () => Promise<unknown>): Promise<void> {
+    for (;;) {
       try {
         await request()
         return
       } catch (error) {
-        if (!isCodedError(error, 'CLUSTER_QUOTA_EXCEEDED') || !(await this.#awaitEndingPod(awaited, signal)))
-          throw error
+        if (!isCodedError(error, 'CLUSTER_QUOTA_EXCEEDED') || !(await this.#awaitEndingPod(signal))) throw error
       }
     }
   }
 
   /** Waits until one of the pods that are being deleted has ended, or is overdue. Returns false at once if there is none. */
-  async #awaitEndingPod(deleted: string | undefined, signal: AbortSignal): Promise<boolean> {
+  async #awaitEndingPod(signal: AbortSignal): Promise<boolean> {
     const { connection } = this.#scope
-    const collection = { path: podsPath(this.#scope), detail: 'whole' } as const
     const endingNow = async () =>
-      [...(await this.#informers.list(collection, signal)).values()]
-        .filter(({ metadata }) =>
-          metadata.deletionTimestamp
-            ? timeMs(metadata.deletionTimestamp) > connection.now()
-            : metadata.name === deleted,
-        )
+      (await this.#pods(signal))
+        .filter(({ metadata }) => metadata.deletionTimestamp && timeMs(metadata.deletionTimestamp) > connection.now())
         .map(({ metadata }) => metadata.uid)
     const ending = await endingNow()
     if (ending.length === 0) return false

@@ -22,7 +22,12 @@ test('a test pod has the next template, never serves, ends by itself and belongs
     kind: 'Pod',
     metadata: {
       name: expect.stringMatching(/^api-test-\w{5}$/),
-      labels: { app: 'api', [probeLabel]: 'version', [testPodLabel]: 'shop' },
+      labels: {
+        app: 'api',
+        'pod-template-hash': expect.stringMatching(/^test\w{5}$/),
+        [probeLabel]: 'version',
+        [testPodLabel]: 'shop',
+      },
       annotations: { team: 'web', [componentAnnotation]: 'backend', [digestAnnotation]: 'new' },
       ownerReferences: [{ apiVersion: 'apps/v1', kind: 'Deployment', name: 'api', uid: 'owner', controller: true }],
     },
@@ -33,6 +38,15 @@ test('a test pod has the next template, never serves, ends by itself and belongs
     },
   })
   expect(podFor('api').spec.readinessGates).toEqual([{ conditionType: neverServesGate }])
+})
+
+test.each([
+  [{ sleep: { seconds: 5 } }, false],
+  [{ exec: { command: ['/bin/sleep', '30'] } }, false],
+  [{ exec: { command: ['sh', '-c', 'sleep 5 && unlock'] } }, true],
+])('the preStop %j stays: %s', (preStop, stays) => {
+  const { containers } = podFor('api', { spec: { containers: [{ name: 'api', lifecycle: { preStop } }] } }).spec
+  expect(containers[0]?.lifecycle?.preStop).toEqual(stays ? preStop : undefined)
 })
 
 test('a long name is cut to a valid host name', () => {

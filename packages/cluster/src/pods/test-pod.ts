@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import type { IDeployment } from 'kubernetes-models/apps/v1'
-import type { IPod } from 'kubernetes-models/v1'
+import type { IContainer, IPod } from 'kubernetes-models/v1'
 import { listObjects } from '../api/live/collection.ts'
 import { conditionOf, isTerminating, type Live, type LiveObject } from '../api/live/live-object.ts'
 import {
@@ -34,21 +34,31 @@ export interface TestPodSource {
 export function testPodOf({ stack, component, digest, deployment, template, lifetimeMs }: TestPodSource) {
   const { name, uid } = deployment.metadata
   const { metadata, spec } = template
+  const id = randomUUID().slice(0, 5)
   return {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: {
-      name: `${name.slice(0, longestPrefix).replace(/[.-]+$/, '')}-test-${randomUUID().slice(0, 5)}`,
-      labels: { ...metadata?.labels, [probeLabel]: 'version', [testPodLabel]: stack },
+      name: `${name.slice(0, longestPrefix).replace(/[.-]+$/, '')}-test-${id}`,
+      // A ReplicaSet gives its pods this label, from which some programs take the name of their version.
+      labels: { ...metadata?.labels, 'pod-template-hash': `test${id}`, [probeLabel]: 'version', [testPodLabel]: stack },
       annotations: { ...metadata?.annotations, [componentAnnotation]: component, [digestAnnotation]: digest },
       ownerReferences: [{ apiVersion: 'apps/v1', kind: 'Deployment', name, uid, controller: true }],
     },
     spec: {
       ...spec,
+      containers: (spec?.containers ?? []).map(withoutDrainDelay),
       activeDeadlineSeconds: Math.ceil(lifetimeMs / 1_000),
       readinessGates: [...(spec?.readinessGates ?? []), { conditionType: neverServesGate }],
     },
   }
+}
+
+/** A `preStop` that only sleeps lets clients drain. A test pod has none, and its successor waits for its end. */
+function withoutDrainDelay(container: IContainer): IContainer {
+  const { preStop, ...others } = container.lifecycle ?? {}
+  const onlySleeps = preStop?.sleep !== undefined || preStop?.exec?.command?.[0]?.match(/^(\/.*\/)?sleep$/)
+  return onlySleeps ? { ...container, lifecycle: others } : container
 }
 
 /** Lists the test pods of a stack that are not being deleted. */

@@ -1,4 +1,4 @@
-import { hasCondition, isBlockedBy, isOnLostMachine } from '@windlass/target/condition'
+import { crashOf, hasCondition, isBlockedBy, isOnLostMachine } from '@windlass/target/condition'
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
 import type { Resource } from '@windlass/target/resource'
 import type { TestPods } from '@windlass/target/test-pods'
@@ -44,6 +44,9 @@ const appearanceMs = 20_000
 const spareMs = 60_000
 const lookMs = 200
 
+const crashHint =
+  'This was a test pod beside the old version. If the program cannot run like that, set `testPod: false`.'
+
 const lost = { state: 'lost', reason: 'it was evicted, or has lost its machine' } as const
 
 /** Starts one test pod, and compares it with an old pod. Unless it has failed, the pod is deleted afterwards. */
@@ -59,7 +62,9 @@ export async function runTestPod(context: TestPodContext): Promise<TestPodResult
   if (started.state !== 'started') return started
   const { name } = started
   const result = (await awaitStart(context, name)) ?? (await compare(context, name))
-  if (result.state !== 'failed') await testPods.remove({ name, signal })
+  // If the old version has begun to fail, clients need the new one at once.
+  const isUrgent = run.facts?.outdated.has(deployment.component)
+  if (result.state !== 'failed') await testPods.remove({ name, isUrgent, signal })
   return result
 }
 
@@ -94,7 +99,12 @@ async function awaitStart(context: TestPodContext, name: string): Promise<TestPo
     const { state, reason, detail } = pod.readiness
     const found = `${name} is ${state} (${reason}): ${detail}`
     if (state === 'failed' && !excuseOfCrashes({ ...observed, replicas: [pod] }, stores, observation))
-      return startFailure(context, pod, { cause: 'gate-failed', detail: found, condition: reason })
+      return startFailure(context, pod, {
+        cause: 'gate-failed',
+        detail: found,
+        condition: reason,
+        hint: crashOf(pod) && crashHint,
+      })
     if (nowMs - timedFromMs > startMsOf(context)) {
       const late = `not done within ${Math.round(startMsOf(context) / 1_000)} s: ${found}`
       return startFailure(context, pod, { cause: 'deadline', detail: late, hint: limitHint(gate, plan.rendered) })
