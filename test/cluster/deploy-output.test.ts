@@ -16,6 +16,7 @@ test('common situations in a cluster are reported as in their golden files, in f
       .replaceAll(/→ .*/g, '→ CLUSTER')
       .replaceAll(/\S+-api-\w+-\w{5}\b/g, 'API-POD')
       // The moment of the look decides how often the pod has restarted, and which of its logs is left.
+      .replace(/^(rolling back .*? crashes): .*/m, '$1.')
       .replace(/ crashes: .*\n( {2}.*\n)*/, ' crashes: it exited with code N.\n  THE LAST LINES OF ITS LOG\n')
       .replaceAll(/kubernetes \([^)]*\)/g, 'CLUSTER')
       .replaceAll(`${userInfo().username} on ${hostname()}`, 'USER')

@@ -17,7 +17,7 @@ interface Screen {
 /** Replaces what depends on the machine and its load: times, the widths of their columns, and signs of life. */
 function stable(output: string): string {
   return output
-    .replaceAll(/^ {2}waiting for .*\n/gm, '')
+    .replaceAll(/^ {2}(waiting for|still working) .*\n/gm, '')
     .replaceAll(/(\d{4}-\d\d-\d\dT)?\d\d:\d\d:\d\d\.\d{3}Z?/g, 'TIME')
     .replaceAll(/\b[\d.]+ (ms|s|min)\b/g, 'N s')
     .replaceAll(/(N s|ago|FOR|WHEN) {2,}/g, '$1  ')
