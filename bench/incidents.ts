@@ -65,6 +65,11 @@ export const measure: Benchmark = async ({ version, directory, signal }) => {
       await windlass('rollback', '--force-conflicts')
       return { 'outage, s': ofWindlass, 'outage with kubectl, s': ofKubectl, ratio: ofWindlass / ofKubectl }
     },
+    async 'one broken path'() {
+      // Windlass exits with 3 after a rollback.
+      const release = deploy({ version: 5, env: { auth: { BROKEN: '/token' } } }).catch(() => undefined)
+      return { 'errors, s': (await requestsDuring(release, route))['first to last failure, s'] }
+    },
     async 'one service'() {
       const update = () => deploy({ env: { auth: { VERSION: '4' } } }, '--component', 'auth')
       await update()

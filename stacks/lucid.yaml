@@ -438,7 +438,7 @@ environments:
               async function answer(path) {
                 const end = path.split('/').at(-1)
                 if (end === 'metrics') return ''
-                if (env.BROKEN && end !== 'health') throw new Error('this version is broken')
+                if (env.BROKEN === path || (env.BROKEN === '1' && end !== 'health')) throw new Error('this version is broken')
                 return text + (await Promise.all(Object.entries(calls[end] ?? {}).map(call))).join('')
               }
               async function respond(request, response) {

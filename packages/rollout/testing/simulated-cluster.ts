@@ -20,6 +20,7 @@ import { rollOutWith, simulate } from './simulation.ts'
 export interface ServiceCall {
   readonly component: string
   readonly version: number
+  readonly path: string
   readonly versionOf: (component: string) => number
 }
 
@@ -31,6 +32,8 @@ export interface ClusterOptions {
   readonly bodyOf?: (component: string, version: number) => object
   /** Returns fields that only a test pod has. A version that once started may crash on later data. */
   readonly testPodBodyOf?: (component: string) => object
+  /** Whether a gate asks the probe of each service, so that a wrong response cannot be a slow start. */
+  readonly gatesProbes?: boolean
   /** Further settings of the stack. */
   readonly settings?: object
   /** Adds a quota that has no room for old and new pods together. */
@@ -131,7 +134,8 @@ export class SimulatedCluster {
       const placed = { id: idOf(component), body, phase: phase ?? 'application', needs: needs.map(idOf) }
       return { ...simulatedResource(placed), component }
     })
-    const gates = [{ kind: 'replicas-ready' }] as const
+    const probe = { kind: 'endpoint-answers', port: 'api', path: '/probe' } as const
+    const gates = [{ kind: 'replicas-ready' } as const, ...(this.#options.gatesProbes ? [probe] : [])]
     const workloads = resources.map((resource) => ({ ...workload(resource, 2), gates }))
     const quota = { ...simulatedResource({ id: quotaId, body: { ...goodBody, version } }), component: 'quota' }
     return { resources: this.#options.hasTightQuota ? [quota, ...resources] : resources, workloads }
@@ -202,7 +206,10 @@ export class SimulatedCluster {
         const pod = this.testPods.find((one) => one.name === name)
         await call({ ...options, replica: pod ? 0 : options.replica })
         const version = pod ? (pod.resource.body as SimulatedBody).version : this.versionOf(component)
-        return { status: this.#options.statusOf({ component, version, versionOf: this.versionOf }), body: '' }
+        return {
+          status: this.#options.statusOf({ component, version, path: options.request.path, versionOf: this.versionOf }),
+          body: '',
+        }
       },
       evidence: async ({ component }) => {
         const names = [...world.processes(), ...this.testPods].map(({ name }) => name)

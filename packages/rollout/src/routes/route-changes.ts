@@ -3,8 +3,18 @@ import { works } from './route-history.ts'
 import type { AskedRoute } from './send-request.ts'
 import { urlOf } from './test-request.ts'
 
+/** Says what a change has done to the routes, apart from failures. Only a release removes any. */
+export function routeChangeNotes(
+  before: readonly AskedRoute[],
+  after: readonly AskedRoute[],
+  { isRelease }: { readonly isRelease: boolean },
+): readonly string[] {
+  const removed = isRelease ? removedRouteNotes(before, after) : []
+  return [...removed, ...unservedRouteNotes(before, after), ...changedStatusNotes(before, after)]
+}
+
 /** Returns a note that names each address that worked before a release, and has no route after it. */
-export function removedRouteNotes(before: readonly AskedRoute[], after: readonly AskedRoute[]): readonly string[] {
+function removedRouteNotes(before: readonly AskedRoute[], after: readonly AskedRoute[]): readonly string[] {
   const removed = before
     .filter(works)
     .flatMap(({ route }) => route ?? [])
@@ -14,7 +24,7 @@ export function removedRouteNotes(before: readonly AskedRoute[], after: readonly
 }
 
 /** Returns a note that names each route that still counts as working, but has another status. */
-export function changedStatusNotes(before: readonly AskedRoute[], after: readonly AskedRoute[]): readonly string[] {
+function changedStatusNotes(before: readonly AskedRoute[], after: readonly AskedRoute[]): readonly string[] {
   const changed = after.filter(works).flatMap(({ id, name, status }) => {
     const old = before.find((one) => one.id === id)
     return old && works(old) && old.status !== status ? `${name} now answers ${status} instead of ${old.status}` : []
@@ -23,7 +33,7 @@ export function changedStatusNotes(before: readonly AskedRoute[], after: readonl
 }
 
 /** Returns a note that names each adopted route that worked, and whose backend now has no replicas. */
-export function unservedRouteNotes(before: readonly AskedRoute[], after: readonly AskedRoute[]): readonly string[] {
+function unservedRouteNotes(before: readonly AskedRoute[], after: readonly AskedRoute[]): readonly string[] {
   const hasWorked = (id: string) => before.some((one) => one.id === id && works(one))
   const unserved = after.filter(
     ({ id, route, state, isBesideCheck }) =>

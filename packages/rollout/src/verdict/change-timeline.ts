@@ -1,15 +1,19 @@
-import type { AnyOperation } from '../plan/action-operation.ts'
+import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
+import { workloadsOf } from '../plan/workloads.ts'
 import type { RolloutEvent } from '../run/rollout-event.ts'
 
 /** Records when the components of a plan got their clients, and when they were replaced and ready. */
 export class ChangeTimeline {
   readonly #operations: readonly AnyOperation[]
+  /** The ids of the resources that run programs. */
+  readonly #programs: ReadonlySet<string>
   readonly #startedAtMs: number
   readonly #finishedAtMs = new Map<string, number>()
   readonly #admittedAtMs = new Map<string, number>()
 
-  constructor(operations: readonly AnyOperation[], startedAtMs: number) {
-    this.#operations = operations
+  constructor({ operations, rendered, bystanders }: RunnablePlan, startedAtMs: number) {
+    this.#operations = operations.filter(({ resource }) => !bystanders?.has(resource))
+    this.#programs = new Set(workloadsOf(rendered).map(({ resource }) => resource))
     this.#startedAtMs = startedAtMs
   }
 
@@ -17,6 +21,19 @@ export class ChangeTimeline {
     // The end of an observation is reported as a second end of its gate.
     if (event.type === 'operation-finished' && !this.#finishedAtMs.has(event.operation))
       this.#finishedAtMs.set(event.operation, event.atMs)
+  }
+
+  /** The number of operations that have finished. */
+  get finished(): number {
+    return this.#finishedAtMs.size
+  }
+
+  /** Returns when the first change of a component's programs was made. Its new replicas may still have been starting. */
+  changedAtMs(component: string): number | undefined {
+    const times = this.#operations
+      .filter((one) => one.component === component && one.kind !== 'gate' && this.#programs.has(one.resource))
+      .flatMap(({ id }) => this.#finishedAtMs.get(id) ?? [])
+    return times.length === 0 ? undefined : Math.min(...times)
   }
 
   /** Records that the first new replica of a service has got clients, while old ones still run. */

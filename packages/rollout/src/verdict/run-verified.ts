@@ -41,13 +41,15 @@ const notAwaited: CheckResult = {
 export async function runVerified(
   run: VerifiedRun,
 ): Promise<Seen & Pick<Trace, 'checks' | 'testRequests' | 'measuredUntilMs'>> {
-  await using early = new EarlyChecks(run, () => checks.hasFailingRoute())
+  await using early = new EarlyChecks(run, {
+    hasFailingRoute: () => checks.hasFailingRoute(),
+    before: (operation, turn) => checks.before(operation, turn),
+  })
   using checks: RunningChecks = new RunningChecks(() => early.errors.measurement())
-  const awaited = run.plan.operations.filter(({ resource }) => !run.plan.bystanders?.has(resource))
-  const timeline = new ChangeTimeline(awaited, run.clock.nowMs())
-  // A release that will not be undone completes its plan, and the final check reports the same failure.
+  const timeline = new ChangeTimeline(run.plan, run.clock.nowMs())
+  // A release that will be kept completes its plan, and the final check reports the same failure.
   const failEarly = async (failed: FailedResult) => {
-    if ((await decideOn(run, failed.fault)).decision.action === 'undo') early.fail(failed)
+    if ((await decideOn(run, failed.fault)).decision.action !== 'keep') early.fail(failed)
   }
   if (run.stage !== 'removal' && run.plan.ends !== 'applied') await checks.start(run, { timeline, failEarly })
   const emit: RunPlanOptions['emit'] = (event) => {

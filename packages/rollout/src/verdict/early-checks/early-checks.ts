@@ -10,6 +10,7 @@ import { hasTestRequests, serviceRequests } from '../../routes/test-request.ts'
 import type { RolloutEvent } from '../../run/rollout-event.ts'
 import type { OperationTurn } from '../../run/run-plan.ts'
 import type { FailedResult } from '../final-checks/final-check.ts'
+import type { RunningChecks } from '../final-checks/running-checks.ts'
 import { descriptionOf, isDeploy, reachOf, type VerifiedRun } from '../verified-run.ts'
 import { CallersFirst } from './callers-first.ts'
 import type { CourseContext } from './course-context.ts'
@@ -20,6 +21,8 @@ import { OldVersionChecks } from './old-version.ts'
 import { isReadinessGate, PendingChanges } from './pending-changes.ts'
 import { isTestedRollback, isWorthTesting } from './rollback-test.ts'
 import { StageChecks } from './stage-checks.ts'
+
+type RunningRoutes = Pick<RunningChecks, 'hasFailingRoute' | 'before'>
 
 /**
  * Checks a release while its plan runs: the data of each database, the old version after each migration, and the new version of each workload
@@ -39,6 +42,7 @@ export class EarlyChecks implements AsyncDisposable {
   readonly #pending: PendingChanges
   readonly #stages: StageChecks
   readonly #callersFirst: CallersFirst
+  readonly #routes: RunningRoutes
   readonly #hasOutage: () => boolean
   /** Whether the run replaces a version with which the new one can be compared. */
   readonly #compares: boolean
@@ -48,7 +52,7 @@ export class EarlyChecks implements AsyncDisposable {
   readonly #workloadRequests = new Map<string, Promise<readonly ReplicaRequest[]>>()
   #requests: Promise<readonly ReplicaRequest[]> | undefined
 
-  constructor(run: VerifiedRun, hasFailingRoute: () => boolean) {
+  constructor(run: VerifiedRun, routes: RunningRoutes) {
     const { plan, previous, signal, lost = signal } = run
     const isUpdate = (isDeploy(run) || isTestedRollback(run)) && previous !== undefined && plan.ends !== 'applied'
     const hasRequests = isUpdate && hasTestRequests(plan.rendered, descriptionOf(run))
@@ -58,7 +62,8 @@ export class EarlyChecks implements AsyncDisposable {
     this.data = new DataContinuity(this.#run)
     this.oldVersion = hasRequests && isDeploy(run) ? new OldVersionChecks(run) : undefined
     const wasDown = !isDeploy(run) && changesDeadWorkload(run)
-    this.#hasOutage = () => wasDown || hasFailingRoute()
+    this.#hasOutage = () => wasDown || routes.hasFailingRoute()
+    this.#routes = routes
     this.#callersFirst = new CallersFirst(this.#courseContext())
     this.#stages = new StageChecks(this.#courseContext(), (id) => this.#firstReplicas.get(id)?.hasPassed === true)
   }
@@ -95,6 +100,9 @@ export class EarlyChecks implements AsyncDisposable {
     await this.dataCompared
     if (isChange) await this.#stages.awaitEarlierPhases(operation, signal)
     signal.throwIfAborted()
+    const awaitRoutes = () =>
+      this.#pending.whileWaiting({ id: operation.resource }, () => this.#routes.before(operation, turn))
+    if (isChange) await awaitRoutes()
     await this.data.before(operation)
     const hasFinished = (job: string) => this.#pending.hasFinished(job)
     if (isChange) await this.oldVersion?.before(operation, hasFinished, signal)
@@ -105,6 +113,8 @@ export class EarlyChecks implements AsyncDisposable {
     await this.#firstReplicaOf(operation)?.before(operation, { ...turn, postpone })
     await this.#callersFirst.before(operation, turn)
     signal.throwIfAborted()
+    // A request may have broken during the test of a new version.
+    if (isChange) await awaitRoutes()
     if (isChange && this.#compares && isDeploy(this.#run)) await this.#stages.askOldVersion(operation, signal)
   }
 

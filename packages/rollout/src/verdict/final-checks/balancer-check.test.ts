@@ -45,7 +45,7 @@ async function resultOfSilence({ policies, formerPolicies = [], serviceField = '
     before,
     previous: { rendered: before },
   } as unknown as VerifiedRun
-  const timeline = new ChangeTimeline(run.plan.operations, clock.nowMs())
+  const timeline = new ChangeTimeline(run.plan, clock.nowMs())
   const check = await balancersRespond.start(run, { timeline, failEarly: async () => undefined })
   response = { kind: 'silent', detail: 'timed out' }
   return check.finish(async () => world.observe())

@@ -65,7 +65,7 @@ test.each<[string, AnyOperation]>([
     observe: { defaultMs: 20_000, isRequired: true },
   } as unknown as VerifiedRun
 
-  const timeline = new ChangeTimeline([operation], changedAtMs)
+  const timeline = new ChangeTimeline({ ...run.plan, operations: [operation] }, changedAtMs)
   const check = await clientsGetNoMoreErrors.start(run, { timeline, failEarly: async () => undefined })
   if (operation.kind === 'replace-replica') timeline.admit('api', changedAtMs)
   timeline.follow({ type: 'operation-finished', operation: operation.id, atMs: changedAtMs } as RolloutEvent)

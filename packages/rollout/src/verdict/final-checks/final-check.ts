@@ -1,9 +1,11 @@
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { Observation } from '@windlass/target/observation'
 import type { Fault } from '../../decision/fault.ts'
+import type { AnyOperation } from '../../plan/action-operation.ts'
 import type { Backend } from '../../records/known-facts.ts'
 import type { Measurement } from '../../routes/measurement.ts'
 import type { Failure, RolloutEvent } from '../../run/rollout-event.ts'
+import type { OperationTurn } from '../../run/run-plan.ts'
 import type { ChangeTimeline } from '../change-timeline.ts'
 import type { VerifiedRun } from '../verified-run.ts'
 
@@ -44,6 +46,8 @@ export interface StartedCheck extends Partial<Disposable> {
   follow?(event: RolloutEvent): void
   /** Whether clients get errors on a route that the plan affects. */
   hasFailingRoute?(): boolean
+  /** Delays an operation while what the check sees speaks against it. */
+  before?(operation: AnyOperation, turn: OperationTurn): Promise<void>
   /** Judges the completed plan. `finalState` observes the target once for all checks. */
   finish(finalState: () => Promise<Observation>): Promise<readonly CheckResult[]>
   /** Stores what `finish` has seen, unless that has ended the change. */

@@ -1,7 +1,9 @@
 import { describeError } from '@windlass/errors/describe-error'
 import type { Observation } from '@windlass/target/observation'
+import type { AnyOperation } from '../../plan/action-operation.ts'
 import { type Measurement, sumOfMeasurements } from '../../routes/measurement.ts'
 import type { RolloutEvent } from '../../run/rollout-event.ts'
+import type { OperationTurn } from '../../run/run-plan.ts'
 import type { VerifiedRun } from '../verified-run.ts'
 import { type CheckResult, couldNotCheck, type FinalCheck, type RunningPlan, type StartedCheck } from './final-check.ts'
 import { finalChecks } from './final-checks.ts'
@@ -33,6 +35,10 @@ export class RunningChecks implements Disposable {
 
   hasFailingRoute(): boolean {
     return this.#started.values().some((started) => started.hasFailingRoute?.())
+  }
+
+  async before(operation: AnyOperation, turn: OperationTurn): Promise<void> {
+    for (const started of this.#started.values()) await started.before?.(operation, turn)
   }
 
   /** Yields the results of one check after the other, so that a failure need not wait for the rest. */

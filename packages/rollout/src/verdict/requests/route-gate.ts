@@ -6,7 +6,7 @@ import { askOnce, askWithRetries } from '../../routes/ask-routes.ts'
 import { failsOften, furtherSamplingMs } from '../../routes/frequent-failures.ts'
 import { checkedBalancers } from '../../routes/load-balancers.ts'
 import type { Measurement } from '../../routes/measurement.ts'
-import { changedStatusNotes, removedRouteNotes, unservedRouteNotes } from '../../routes/route-changes.ts'
+import { routeChangeNotes } from '../../routes/route-changes.ts'
 import { isFailure, remember, works } from '../../routes/route-history.ts'
 import { Samples } from '../../routes/samples.ts'
 import type { AskedRoute } from '../../routes/send-request.ts'
@@ -30,6 +30,7 @@ import {
   type StartedCheck,
 } from '../final-checks/final-check.ts'
 import { descriptionOf, hasGates, isDeploy, mayWait, patienceHint, reachOf, type VerifiedRun } from '../verified-run.ts'
+import { BrokenRequests } from './broken-requests.ts'
 import { controllerDelayMs, staleRouteMs } from './controller-delay.ts'
 import { RoutePatience } from './route-patience.ts'
 import {
@@ -53,10 +54,8 @@ import {
   serviceRequestsOf,
 } from './routes-before.ts'
 import { leastRoundMs, roundMs, TestClient } from './test-client.ts'
-import { isWrongResponse } from './wrong-responses.ts'
+import { isWrongResponse, settlingResults } from './wrong-responses.ts'
 
-/** A route has settled after this many consecutive results without a failure. */
-const settlingResults = 3
 /** The first retries are quick, so that a transient error barely delays a good release. */
 const quickRounds = { count: 8, ms: 100 }
 
@@ -88,6 +87,7 @@ class RouteGate implements StartedCheck {
   readonly #planEnded: AbortController
   readonly #patience: RoutePatience
   readonly #failEarly: RunningPlan['failEarly']
+  readonly before: BrokenRequests['before']
   /** The ids of the requests that are repeated while the plan runs. */
   #sampled: readonly string[] = []
   /** The ids of the requests whose failure was reported before the plan had completed. */
@@ -109,6 +109,10 @@ class RouteGate implements StartedCheck {
     this.#patience = new RoutePatience(run, this.#samples, running.timeline)
     this.#failEarly = running.failEarly
     this.#reach = reachOf(run)
+    const seen = { run, before, samples: this.#samples, reach: this.#reach, timeline: running.timeline }
+    const broken = new BrokenRequests({ ...seen, onResult: (asked) => this.#judgeEarly(asked) })
+    this.before = async (operation, turn) =>
+      isDeploy(run) && mayWait(run) ? broken.before(operation, turn) : undefined
   }
 
   /** Begins to test the routes that the plan affects at a steady pace. The results from before the plan count from `startedMs`. */
@@ -178,7 +182,9 @@ class RouteGate implements StartedCheck {
     const results = this.#courses.map(({ last }) => last)
     const kept = failuresAmong(this.#results).map(({ name }) => name)
     await recordRoutesAfter(this.#run, this.#before, { results, kept })
-    this.#noteChanges(results)
+    const { stage } = this.#run
+    const notes = routeChangeNotes([...this.#before.results.values()], results, { isRelease: stage === 'release' })
+    if (stage !== 'rollback') this.#notes = [...notes, ...this.#notes]
   }
 
   async afterDeletions(): Promise<readonly CheckResult[]> {
@@ -357,10 +363,12 @@ class RouteGate implements StartedCheck {
     const { last } = course
     const fault = this.#faultOf(course)
     if (fault) {
-      const { component } = fault
-      const failure = { cause: 'gate-failed', component, detail: last.facts, atMs: this.#run.clock.nowMs() } as const
       const hadPatience = isDeploy(this.#run) && isWrongResponse(last) && course.before && works(course.before)
-      const hint = hadPatience ? patienceHint : undefined
+      const component = (hadPatience && this.#patience.culpritOf(last, this.#reach)) || fault.component
+      const isOwn = component === fault.component
+      const detail = isOwn ? last.facts : `${last.facts} since ${component} was changed`
+      const failure = { cause: 'gate-failed', component, detail, atMs: this.#run.clock.nowMs() } as const
+      const hint = hadPatience && isOwn ? patienceHint : undefined
       return [{ state: 'failed', name: last.name, fault, failure: { ...failure, hint, ordinals: [] } }]
     }
     // An outage counts only if the route worked when this plan began.
@@ -378,18 +386,5 @@ class RouteGate implements StartedCheck {
     const fault = faultOf(course, this.#reach)
     // Only a deploy answers for a route that it has added.
     return fault?.kind === 'ingress' && before === undefined && !isDeploy(this.#run) ? undefined : fault
-  }
-
-  #noteChanges(after: readonly AskedRoute[]): void {
-    const { stage } = this.#run
-    if (stage === 'rollback') return
-    const before = [...this.#before.results.values()]
-    const removed = stage === 'release' ? removedRouteNotes(before, after) : []
-    this.#notes = [
-      ...removed,
-      ...unservedRouteNotes(before, after),
-      ...changedStatusNotes(before, after),
-      ...this.#notes,
-    ]
   }
 }

@@ -5,8 +5,9 @@ import { patienceMsOf } from '../../run/deadlines.ts'
 import type { ChangeReach } from '../change-reach.ts'
 import type { ChangeTimeline } from '../change-timeline.ts'
 import { type VerifiedRun, wrongResponsesMsOf } from '../verified-run.ts'
+import { type Breakage, curesOf, lastChangedBefore } from './cures.ts'
 import { blamesNewVersion, type RouteCourse, startingMs } from './route-rules.ts'
-import { isWrongResponse } from './wrong-responses.ts'
+import { firstWrongAtMs, isWrongResponse } from './wrong-responses.ts'
 
 interface Case extends Pick<RouteCourse, 'before' | 'last'> {
   readonly reach: ChangeReach
@@ -47,17 +48,24 @@ export class RoutePatience {
     return this.#samples.since(last.id, sinceMs).filter(isFailure)
   }
 
-  /** Returns the time of a route's first wrong response since it last worked, and since all that it depends on has been ready. */
+  /** Names the component that changed last before a route's first wrong response. */
+  culpritOf(last: AskedRoute, reach: ChangeReach): string | undefined {
+    const breakage = this.#breakageOf(last, reach)
+    return breakage && lastChangedBefore(this.#run, breakage)
+  }
+
+  /** Returns the time of a route's first wrong response since it last worked, and since all that may cure it has been ready. */
   #wrongSinceMs(last: AskedRoute, reach: ChangeReach): number | undefined {
-    // Charts and manifests do not say what they call.
-    const isAdopted = last.route?.isAdopted || last.check?.services !== undefined
-    // The gate of an unchanged ingress waits for the backends of all its routes.
-    const isUnchangedIngress = (name: string) => name === last.component && last.route && !reach.changes(name)
-    const awaited = reach.dependenciesOf(last).filter((name) => !isUnchangedIngress(name))
-    const readyAtMs = this.#timeline.readyAtMs(isAdopted ? undefined : awaited)
+    const breakage = this.#breakageOf(last, reach)
+    const readyAtMs = breakage && this.#timeline.readyAtMs(curesOf(this.#run, breakage))
     if (readyAtMs === undefined) return undefined
     const samples = this.#samples.of(last.id, readyAtMs)
     const failing = samples.slice(samples.findLastIndex(({ asked }) => works(asked)) + 1)
     return failing.find(({ asked }) => isWrongResponse(asked))?.sentAtMs
+  }
+
+  #breakageOf(asked: AskedRoute, reach: ChangeReach): Breakage | undefined {
+    const sinceMs = firstWrongAtMs(this.#samples.of(asked.id, 0))
+    return sinceMs === undefined ? undefined : { asked, sinceMs, reach, timeline: this.#timeline }
   }
 }

@@ -1,4 +1,6 @@
 import type { Judgement } from '../../routes/judge-response.ts'
+import { works } from '../../routes/route-history.ts'
+import type { Sample } from '../../routes/samples.ts'
 import type { TestSubject } from '../../routes/test-request.ts'
 import type { ChangeReach } from '../change-reach.ts'
 
@@ -7,6 +9,18 @@ export function isWrongResponse({ state, status, missingScript }: Judgement): bo
   if (state === 'fails' || status === undefined) return false
   if (state === 'regressed' && missingScript) return true
   return status === 500 || (state === 'check-fails' && status < 300)
+}
+
+/** A route has settled after this many consecutive results without a failure. */
+export const settlingResults = 3
+
+/** Returns the time of the first wrong response since a route last settled. Old replicas may answer some requests in between. */
+export function firstWrongAtMs(samples: readonly Sample[]): number | undefined {
+  const hasSettledAt = (index: number) =>
+    index >= settlingResults - 1 &&
+    samples.slice(index + 1 - settlingResults, index + 1).every(({ asked }) => works(asked))
+  const unsettled = samples.slice(samples.findLastIndex((_, index) => hasSettledAt(index)) + 1)
+  return unsettled.find(({ asked }) => isWrongResponse(asked))?.sentAtMs
 }
 
 /** Whether the wrong responses to a request may come from a start or a migration that no probe shows. */
