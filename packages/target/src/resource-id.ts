@@ -74,6 +74,11 @@ export function withoutContentHash(id: string): string {
   return id.replace(/^(v1\/(?:ConfigMap|Secret)\/.+)-[0-9a-f]{8,}$/, '$1')
 }
 
+/** Returns what the ids of all versions of an object share. ConfigMaps, Secrets and Jobs are named after their content. */
+export function identityOf(id: string): string {
+  return withoutContentHash(id).replace(/^(batch\/v1\/Job\/.+)-[0-9a-f]{8}$/, '$1')
+}
+
 /** Returns an id without the version of its API. An object has one identity in all versions. */
 export function withoutVersion(id: string): string {
   return id.replace(/(^|\/)v\d+((alpha|beta)\d+)?\//, '$1')

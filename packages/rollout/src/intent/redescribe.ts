@@ -4,7 +4,7 @@ import { canonicalJson, digestOf } from '@windlass/target/canonical-json'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import { secretNamesOf } from '@windlass/target/object-traits'
 import type { Rendered, Resource, Workload } from '@windlass/target/resource'
-import { nameInId, withoutContentHash } from '@windlass/target/resource-id'
+import { identityOf, nameInId, objectId, withoutContentHash } from '@windlass/target/resource-id'
 import { withPossibleNeeds } from '../plan/release/resource-order.ts'
 import { partsOf } from '../records/component-state.ts'
 
@@ -78,7 +78,7 @@ export function relinked(mixed: Rendered, known: readonly Resource[] = []): Rend
   const successorOf = (id: string) => (ids.has(id) ? id : (successors.get(identityOf(id)) ?? id))
   const withSecrets = (body: unknown) =>
     JSON.stringify(body).replaceAll(/(?<=")[a-z0-9.-]+-[0-9a-f]{10}(?=")/g, (name) =>
-      nameInId(successorOf(`v1/Secret/${name}`)),
+      nameInId(successorOf(objectId('Secret', name))),
     )
   const resources = mixed.resources.map((resource): Resource => {
     const text = withSecrets(resource.body)
@@ -91,11 +91,6 @@ export function relinked(mixed: Rendered, known: readonly Resource[] = []): Rend
     resources: withPossibleNeeds(resources),
     workloads: mixed.workloads.map((workload) => ({ ...workload, resource: successorOf(workload.resource) })),
   }
-}
-
-/** ConfigMaps, Secrets and Jobs are named after their content. */
-export function identityOf(id: string): string {
-  return withoutContentHash(id).replace(/^(batch\/v1\/Job\/.+)-[0-9a-f]{8}$/, '$1')
 }
 
 /** A value as it is rendered from two descriptions, and as it is stored for the first. */

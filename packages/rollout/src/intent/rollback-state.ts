@@ -3,6 +3,7 @@ import { withSizesOf } from '@windlass/stack/sizes'
 import { componentsAsStored, storedStack } from '@windlass/stack/stored-stack'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import type { Rendered, Resource } from '@windlass/target/resource'
+import { identityOf } from '@windlass/target/resource-id'
 import {
   type ComponentChange,
   componentChange,
@@ -14,7 +15,7 @@ import { isBroken } from '../records/failed-checks.ts'
 import { withComponentsOf, withSettingsOf } from '../records/present-release.ts'
 import type { Release } from '../records/release.ts'
 import { hasFailed, type RollbackChoice } from '../records/rollback-destination.ts'
-import { identityOf, type Render, redescribed, relinked } from './redescribe.ts'
+import { type Render, redescribed, relinked } from './redescribe.ts'
 import type { WantedRelease } from './release/release-context.ts'
 import { returnTo } from './release-intent.ts'
 
