@@ -87,16 +87,16 @@ test('a check of the health path does not replace the default request', async ()
 })
 
 test('a failure that a gateway passes on is blamed on its origin, and lasts no longer for that', async () => {
-  const downSeconds = async (auth: object, blamed: string) => {
+  const downSeconds = async (auth: object) => {
     const platform = await simulatedPlatform({ ...gateway, auth }, (_, versionOf) =>
       versionOf('auth') === 2 ? 500 : 200,
     )
     const result = await platform.deploy(2)
-    expect(result).toMatchObject(rolledBack(blamed))
+    expect(result).toMatchObject(rolledBack('auth'))
     return result.verdict.testRequests?.outages.find(({ route }) => route === 'http://shop.test/')?.seconds ?? NaN
   }
-  const withoutRequest = await downSeconds({ ...service, checks: false }, 'gateway')
-  expect(await downSeconds(service, 'auth')).toBeLessThanOrEqual(withoutRequest + 3)
+  const withoutRequest = await downSeconds({ ...service, checks: false })
+  expect(await downSeconds(service)).toBeLessThanOrEqual(withoutRequest + 3)
 })
 
 test('a failure that is kept stands until the service works again', async () => {
