@@ -67,15 +67,13 @@ env:
   VERSION: ${{ inputs.version || github.sha }}
   NO_COLOR: "1"
 jobs:
-  # Checks the description and the inputs, and selects the images of this run.
+  # Checks the description.
   check:
     name: Check
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:
       contents: read
-    outputs:
-      images: ${{ steps.images.outputs.images }}
     steps:
       - &checkout
         name: Check out
@@ -110,6 +108,17 @@ jobs:
         run: |
           set -euo pipefail
           node_modules/.bin/windlass check "$STACK_FILE" --env "$ENVIRONMENT"
+  # This job gets no secret, because a runner drops an output that contains any line of one.
+  select:
+    name: Select the images
+    needs:
+      - check
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    permissions: {}
+    outputs:
+      images: ${{ steps.images.outputs.images }}
+    steps:
       - name: Select the images
         id: images
         env:
@@ -133,8 +142,8 @@ jobs:
   images:
     name: Image ${{ matrix.image.name }}
     needs:
-      - check
-    if: ${{ needs.check.outputs.images != '[]' }}
+      - select
+    if: ${{ needs.select.outputs.images != '[]' }}
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     permissions:
@@ -144,7 +153,7 @@ jobs:
       attestations: write
     strategy:
       matrix:
-        image: ${{ fromJSON(needs.check.outputs.images) }}
+        image: ${{ fromJSON(needs.select.outputs.images) }}
     steps:
       - name: Check out
         if: ${{ !inputs.skip_build }}
@@ -211,6 +220,7 @@ jobs:
     name: Plan
     needs:
       - check
+      - select
       - images
     # The job `images` is skipped if the environment runs none of them.
     if: ${{ !cancelled() && !failure() }}
@@ -392,8 +402,17 @@ jobs:
         run: |
           set -euo pipefail
           mapfile -t arguments < "$RUNNER_TEMP/plan/command"
+          node_modules/.bin/windlass "${arguments[@]}" &
+          deploy=$!
+          # A runner signals only this shell. Just the first signal is passed on, because a second would keep the lock.
+          cancelled=false
+          trap 'trap "" INT TERM; cancelled=true; kill -TERM "$deploy" || true' INT TERM
           code=0
-          node_modules/.bin/windlass "${arguments[@]}" || code=$?
+          wait "$deploy" || code=$?
+          if [ "$cancelled" = true ]; then
+            code=0
+            wait "$deploy" || code=$?
+          fi
           case "$code" in
             0) outcome=deployed ;;
             3) outcome=rolled-back ;;
@@ -479,6 +498,7 @@ jobs:
     name: Notify
     needs:
       - check
+      - select
       - images
       - plan
       - deploy
@@ -492,6 +512,7 @@ jobs:
           STACK: "<stack>"
           WEBHOOK: ${{ secrets.SLACK_WEBHOOK_URL }}
           OUTCOME: ${{ needs.deploy.outputs.outcome }}
+          DEPLOY: ${{ needs.deploy.result }}
           RESULTS: ${{ join(needs.*.result, ' ') }}
           ACTOR: ${{ github.actor }}
           RUN: ${{ format('{0}/{1}/actions/runs/{2}', github.server_url, github.repository, github.run_id) }}
@@ -512,10 +533,12 @@ jobs:
             interrupted) words='was interrupted and is incomplete' ;;
             failed) words='failed' ;;
             *)
-              case "$RESULTS" in
-                *failure*) words='failed before anything was changed' ;;
-                *cancelled*) words='was cancelled' ;;
-                *) words='was planned; nothing was changed' ;;
+              # A lost runner reports no outcome.
+              case "$DEPLOY $RESULTS" in
+                skipped*failure*) words='failed before anything was changed' ;;
+                skipped*cancelled*) words='was cancelled before anything was changed' ;;
+                skipped*) words='was planned; nothing was changed' ;;
+                *) words='may have been changed, but the run has not reported how, and needs a person' ;;
               esac ;;
           esac
           jq --null-input --arg text "$STACK in $ENVIRONMENT $words, started by $ACTOR: $RUN" '{text: $text}' |

@@ -38,7 +38,7 @@ export function drillWorkflow(
       {
         name: `Run ${command}`,
         env: steps.find(({ name }) => name === 'Deploy')?.env,
-        run: `node_modules/.bin/windlass ${command} --file "$STACK_FILE" --env "$ENVIRONMENT"`,
+        run: `exec node_modules/.bin/windlass ${command} --file "$STACK_FILE" --env "$ENVIRONMENT"`,
       },
       steps.at(-1),
     ],

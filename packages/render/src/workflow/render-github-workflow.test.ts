@@ -84,6 +84,7 @@ describe('the workflow of a stack', () => {
     expect(workflow.permissions).toEqual({})
     expect(Object.entries(workflow.jobs).map(([name, { permissions }]) => [name, permissions])).toEqual([
       ['check', { contents: 'read' }],
+      ['select', {}],
       ['images', { contents: 'read', packages: 'write', 'id-token': 'write', attestations: 'write' }],
       ['plan', { contents: 'read', 'id-token': 'write', packages: 'read' }],
       ['deploy', { contents: 'read', 'id-token': 'write', packages: 'read' }],

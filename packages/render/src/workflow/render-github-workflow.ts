@@ -161,12 +161,12 @@ function removeImages({ on, env, jobs }: GithubWorkflow): void {
   for (const name of ['component', 'version', 'skip_build']) delete inputs[name]
   if (inputs['dry_run']) inputs['dry_run'].description = 'Stop after the plan'
   for (const name of ['COMPONENT', 'VERSION']) delete env[name]
-  delete jobs['images']
-  delete jobs['check']?.outputs
+  const removedJobs = ['select', 'images']
+  for (const name of removedJobs) delete jobs[name]
   delete jobs['plan']?.if
-  const removed = ['Select the images', 'Log in to the registry', 'Download the digests']
+  const removed = ['Log in to the registry', 'Download the digests']
   for (const job of Object.values(jobs)) {
-    if (job.needs) job.needs = job.needs.filter((name) => name !== 'images')
+    if (job.needs) job.needs = job.needs.filter((name) => !removedJobs.includes(name))
     delete job.permissions['packages']
     job.steps = job.steps.filter(({ name }) => !removed.includes(name))
     for (const step of job.steps)
@@ -261,7 +261,7 @@ function addDecisionJob(workflow: GithubWorkflow, stackName: string): void {
   const decide = {
     name: 'Decide',
     env: { KUBECONFIG: `\${{ runner.temp }}/kubeconfig`, ACTION: `\${{ inputs.action }}` },
-    run: 'set -euo pipefail\nnode_modules/.bin/windlass "$ACTION" --file "$STACK_FILE" --env "$ENVIRONMENT"\n',
+    run: 'set -euo pipefail\nexec node_modules/.bin/windlass "$ACTION" --file "$STACK_FILE" --env "$ENVIRONMENT"\n',
   }
   workflow.jobs['decide'] = {
     ...settings,

@@ -20,7 +20,7 @@ afterEach(() => runner[Symbol.dispose]())
 
 describe('the images of a run', () => {
   const choose = (env: Readonly<Record<string, string>>) => {
-    const result = runner.run({ job: 'check', step: 'Select the images', env })
+    const result = runner.run({ job: 'select', step: 'Select the images', env })
     const images: readonly { readonly name: string }[] = JSON.parse(result.outputs['images'] ?? '[]')
     return { ...result, images, names: images.map(({ name }) => name) }
   }
@@ -138,6 +138,22 @@ describe('a deploy', () => {
     runner.write('plan/command', 'deploy\nstacks/shop.yaml\n')
     runner.program('windlass', `exit ${code}`)
     expect(runner.run({ job: 'deploy', step: 'Deploy' })).toMatchObject({ exitCode: code, outputs: { outcome } })
+  })
+
+  it('is interrupted once by the signals of a runner, which go only to its shell', () => {
+    runner.write('plan/command', 'deploy\nstacks/shop.yaml\n')
+    const program = `let signals = 0
+      process.on('SIGTERM', () => {
+        if (++signals > 1) process.exit(1)
+        process.kill(process.ppid, 'SIGTERM')
+        setImmediate(() => process.exit(130))
+      })
+      process.kill(process.ppid, 'SIGINT')
+      setTimeout(() => process.exit(0), 60_000)`
+    runner.write('deploy.cjs', program)
+    runner.program('windlass', `exec '${process.execPath}' deploy.cjs`)
+    const interrupted = { exitCode: 130, outputs: { outcome: 'interrupted' } }
+    expect(runner.run({ job: 'deploy', step: 'Deploy' })).toMatchObject(interrupted)
   })
 })
 
@@ -283,6 +299,7 @@ describe('a notification', () => {
       env: {
         WEBHOOK: 'https://hooks.example.com/x',
         OUTCOME: '',
+        DEPLOY: 'skipped',
         RESULTS: '',
         ACTOR: 'ada',
         RUN: 'https://run',
@@ -299,7 +316,10 @@ describe('a notification', () => {
     { OUTCOME: 'rollback-failed', RESULTS: 'success failure', says: 'its rollback failed too' },
     { OUTCOME: 'locked', RESULTS: 'success failure', says: 'another command is changing it' },
     { OUTCOME: '', RESULTS: 'failure skipped', says: 'failed before anything was changed' },
-    { OUTCOME: '', RESULTS: 'success cancelled', says: 'was cancelled' },
+    { OUTCOME: '', RESULTS: 'cancelled skipped', says: 'was cancelled before' },
+    { OUTCOME: '', DEPLOY: 'cancelled', RESULTS: 'success cancelled', says: 'may have been changed' },
+    { OUTCOME: '', DEPLOY: 'failure', RESULTS: 'success failure', says: 'may have been changed' },
+    { OUTCOME: '', DEPLOY: 'success', RESULTS: 'success success', says: 'may have been changed' },
     { OUTCOME: '', RESULTS: 'success success skipped', says: 'was planned; nothing was changed' },
   ])('reports the result: $OUTCOME $RESULTS', ({ says, ...env }, { skip }) => {
     skip(noJq, withoutJq)
