@@ -26,7 +26,7 @@ components:
 
   kafka:
     kind: broker
-    form: external # existing brokers; or `brokers` of the stack, or `strimzi`, managed by its operator
+    form: external # existing brokers, such as those of Strimzi; or `brokers` of the stack
     bootstrap: [kafka-0.example.com:9092, kafka-1.example.com:9092, kafka-2.example.com:9092]
     topics:
       blockchain-transactions: { partitions: 8 }

@@ -6,8 +6,6 @@ const limits: Readonly<Record<string, number>> = {
   CronJob: 52,
   Gateway: 63,
   Job: 63,
-  // Strimzi names pods after the cluster and its node pool, and the pool is named after the cluster too.
-  Kafka: 26,
   Namespace: 63,
   Service: 63,
   // Pods get a label with this name and a hash of ten characters.

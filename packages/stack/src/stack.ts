@@ -15,6 +15,7 @@ import {
   timeoutsSchema,
 } from './environment.ts'
 import { buildsSchema } from './registry.ts'
+import { withStrimziAsExternal } from './stored-strimzi.ts'
 
 /** The nodes of each chain in the other clusters of an environment, and how to reach those of a cluster. */
 const elsewhereSchema = z.record(
@@ -28,11 +29,7 @@ export const updateOrderSchema = z
     'With `phases`, the running stateless services of a phase are updated together, whatever they need; `needs`',
   )
 
-/**
- * A description resolved for one of its environments: overrides merged, defaults applied, disabled components omitted,
- * file paths absolute. Plain JSON, so that it can be stored with a release and `set` can start from it.
- */
-export const stackSchema = z.strictObject({
+const currentStackSchema = z.strictObject({
   name: nameSchema,
   environment: nameSchema,
   /** The cluster of an environment that spans several. */
@@ -66,6 +63,12 @@ export const stackSchema = z.strictObject({
   externalChains: z.record(nameSchema, externalChainSchema).optional(),
   components: z.record(nameSchema, componentSchema),
 })
+
+/**
+ * A description resolved for one of its environments: overrides merged, defaults applied, disabled components omitted,
+ * file paths absolute. Plain JSON, so that it can be stored with a release and `set` can start from it.
+ */
+export const stackSchema = z.preprocess(withStrimziAsExternal, currentStackSchema)
 
 export type Stack = z.infer<typeof stackSchema>
 export type LocalPods = NonNullable<Stack['localPods']>

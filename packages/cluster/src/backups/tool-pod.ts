@@ -10,6 +10,7 @@ import { cleanUpMs, createObject, readObject, requestDeletion } from '../api/liv
 import { untilGone } from '../api/live/informer.ts'
 import type { NamespaceScope } from '../api/ownership.ts'
 import { podsPath } from '../pods/component-pods.ts'
+import { withoutMesh } from '../pods/without-mesh.ts'
 import type { DataSet } from './backed-up.ts'
 import { runPod } from './run-pod.ts'
 import { toolResources } from './tool-room.ts'
@@ -105,7 +106,7 @@ function templateOf(
     volumeMounts: volumes.map((volume) => ({ name: volume.name, mountPath: `/${volume.name}` })),
   }
   return {
-    metadata: { labels: { ...toolLabels, 'sidecar.istio.io/inject': 'false' } },
+    metadata: withoutMesh(toolLabels),
     spec: {
       restartPolicy: 'Never',
       automountServiceAccountToken: false,

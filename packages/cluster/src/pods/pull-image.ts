@@ -7,6 +7,7 @@ import { untilObject } from '../api/live/informer.ts'
 import { hasEnded, type Live } from '../api/live/live-object.ts'
 import { type NamespaceScope, probeLabel } from '../api/ownership.ts'
 import { podsPath } from './component-pods.ts'
+import { withoutMesh } from './without-mesh.ts'
 
 const cleanUpMs = 10_000
 /** A registry denies an image within seconds, so a release does not wait for a long download. */
@@ -52,7 +53,7 @@ export async function pullImage(
   const pod = {
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: { name, labels: { [probeLabel]: 'image' } },
+    metadata: { name, ...withoutMesh({ [probeLabel]: 'image' }) },
     spec: {
       nodeName,
       nodeSelector: nodeName ? undefined : spec.nodeSelector,

@@ -42,29 +42,29 @@ const metricNames = new Set(
 )
 
 function topicsOf(stack: Stack): string[] {
-  return renderDashboards(stack, namespace).map(({ fileName }) => fileName)
+  return renderDashboards(stack, namespace).map(({ topic }) => topic)
 }
 
 /** The text of all queries of one dashboard. */
-function queriesAbout(fileName: string): string {
+function queriesAbout(topic: string): string {
   return everyDashboard
-    .filter((rendered) => rendered.fileName === fileName)
+    .filter((rendered) => rendered.topic === topic)
     .flatMap(queriesOf)
     .join('\n')
 }
 
 describe('the dashboards of a stack', () => {
   test('cover the components that it has', () => {
-    expect(topicsOf(testStacks.chain)).toEqual(['overview.json', 'chain.json', 'resources.json', 'autoscaling.json'])
+    expect(topicsOf(testStacks.chain)).toEqual(['overview', 'chain', 'resources', 'autoscaling'])
     expect(topicsOf(testStacks.detector)).toEqual([
-      'overview.json',
-      'detector.json',
-      'consumers.json',
-      'cache.json',
-      'resources.json',
-      'autoscaling.json',
+      'overview',
+      'detector',
+      'consumers',
+      'cache',
+      'resources',
+      'autoscaling',
     ])
-    expect(topicsOf(testStacks.services)).toEqual(['overview.json', 'resources.json'])
+    expect(topicsOf(testStacks.services)).toEqual(['overview', 'resources'])
   })
 
   test('do not exist without monitoring', () => {
@@ -95,11 +95,11 @@ describe('the dashboards of a stack', () => {
   })
 
   test('show every metric of a node, a detector and a cache', () => {
-    for (const { name } of Object.values(nodeMetrics)) expect(queriesAbout('chain.json')).toContain(name)
-    const detection = `${queriesAbout('detector.json')}${queriesAbout('consumers.json')}${queriesAbout('cache.json')}`
+    for (const { name } of Object.values(nodeMetrics)) expect(queriesAbout('chain')).toContain(name)
+    const detection = `${queriesAbout('detector')}${queriesAbout('consumers')}${queriesAbout('cache')}`
     for (const metric of Object.values(detectorMetrics))
       if (metric !== detectorMetrics.cacheHitRate) expect(detection).toContain(metric.name)
-    for (const { name } of Object.values(redisExporterMetrics)) expect(queriesAbout('cache.json')).toContain(name)
+    for (const { name } of Object.values(redisExporterMetrics)) expect(queriesAbout('cache')).toContain(name)
   })
 
   test('show logs if there is a Loki', () => {
@@ -110,7 +110,7 @@ describe('the dashboards of a stack', () => {
   })
 })
 
-describe.each(everyDashboard)('the dashboard $fileName', (rendered) => {
+describe.each(everyDashboard)('the dashboard $topic', (rendered) => {
   const { dashboard } = rendered
 
   test('has no overlapping panels', () => {

@@ -15,13 +15,13 @@ export interface RenderedDashboard {
   /** Stays the same as long as a stack of this name is in this namespace. */
   readonly uid: string
   readonly title: string
-  /** `chain.json` */
-  readonly fileName: string
+  /** `chain` */
+  readonly topic: string
   readonly dashboard: ReturnType<typeof dashboardOf>
 }
 
 interface Drawing {
-  /** In lower case, it names the file and begins the uid. */
+  /** In lower case, it is the topic and begins the uid. */
   readonly title: string
   readonly description: string
   readonly rows: readonly Row[]
@@ -42,7 +42,7 @@ export function renderDashboards(stack: Stack, namespace: string): RenderedDashb
   const drawings = drawingsOf(subjects)
   return drawings.map((drawing) => {
     const dashboard = dashboardOf(subjects, drawing, drawings)
-    return { uid: dashboard.uid, title: dashboard.title, fileName: `${drawing.title.toLowerCase()}.json`, dashboard }
+    return { uid: dashboard.uid, title: dashboard.title, topic: drawing.title.toLowerCase(), dashboard }
   })
 }
 
@@ -93,7 +93,7 @@ function dashboardOf(subjects: Subjects, drawing: Drawing, all: readonly Drawing
   const { stack } = subjects
   return {
     uid: uidOf(subjects, drawing),
-    title: `${stack.name} / ${drawing.title}`,
+    title: `${stack.name} (${stack.environment}) / ${drawing.title}`,
     description: drawing.description,
     tags: ['windlass', stack.name],
     timezone: 'browser',

@@ -63,9 +63,6 @@ export function portsOf(component: Component): readonly ComponentPort[] {
     }
     case 'broker':
       if (component.form === 'external') return []
-      // Brokers of Strimzi talk to each other on ports of its own.
-      if (component.form === 'strimzi')
-        return [{ name: 'kafka', port: component.ports.kafka, callers: ['clients'], protocol: 'tcp' }]
       return [
         { name: 'kafka', port: component.ports.kafka, callers: ['clients', 'peers'], protocol: 'tcp' },
         { name: 'controller', port: component.ports.controller, callers: ['peers'], protocol: 'tcp' },

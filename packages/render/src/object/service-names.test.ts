@@ -9,7 +9,6 @@ const stack = stackOf({
   single: { kind: 'cache' },
   watched: { kind: 'cache', replicas: 3 },
   kafka: { kind: 'broker' },
-  strimzi: { kind: 'broker', form: 'strimzi' },
   external: { kind: 'broker', form: 'external', bootstrap: ['kafka.example.com:9092'] },
   detector: {
     kind: 'detector',
@@ -32,7 +31,6 @@ describe('The Service for a port', () => {
     ['watched', 'metrics', 'shop-watched-headless', 9121],
     ['kafka', 'kafka', 'shop-kafka', 9092],
     ['kafka', 'controller', 'shop-kafka-headless', 9093],
-    ['strimzi', 'kafka', 'shop-strimzi-kafka-bootstrap', 9092],
     ['detector', 'api', 'anomaly-detection-api-service', 80],
     ['web', 'http', 'shop-web', 80],
     ['web', 'admin', 'shop-web', 8081],

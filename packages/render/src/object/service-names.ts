@@ -12,8 +12,8 @@ export interface ServicePort {
 /**
  * The Service through which callers reach one port of a component, by the name of the port.
  *
- * The operator of Strimzi creates the Services of its Kafka. The Service of a replicated cache leads to its master, and
- * its Sentinels have a Service of their own. Throws `RENDER_NO_SERVICE` if the component has no such port.
+ * The Service of a replicated cache leads to its master, and its Sentinels have a Service of their own.
+ * Throws `RENDER_NO_SERVICE` if the component has no such port.
  */
 export function serviceOf(stack: Stack, componentName: string, portName: string): ServicePort {
   const component = stack.components[componentName]
@@ -35,7 +35,6 @@ export function serviceOf(stack: Stack, componentName: string, portName: string)
       if (portName === 'redis' && component.replicas < sentinelReplicas) return { name: base, port }
       return { name: portName === 'sentinel' ? `${base}-sentinel` : headlessServiceOf(stack, componentName), port }
     case 'broker':
-      if (component.form === 'strimzi') return { name: `${base}-kafka-bootstrap`, port }
       return { name: portName === 'controller' ? headlessServiceOf(stack, componentName) : base, port }
     default:
       return { name: base, port }

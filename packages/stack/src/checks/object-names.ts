@@ -49,12 +49,10 @@ function checkName(system: System, name: string, draft: Draft): Findings {
 
 /** Names of objects whose kinds have lower limits than the component's own objects. */
 function derivedNames(objectName: string, draft: Draft) {
-  const isStrimzi = draft.kind === 'broker' && draft.form === 'strimzi'
   const makesTopics = draft.kind === 'broker' && draft.form === 'brokers' && Object.keys(draft.topics ?? {}).length > 0
   return [
     ...('backup' in draft && draft.backup ? [{ kind: 'CronJob', derived: `${objectName}-backup` }] : []),
     ...(makesTopics ? [{ kind: 'Job', derived: `${objectName}-topics-${'0'.repeat(8)}` }] : []),
-    ...(isStrimzi ? [{ kind: 'Kafka', derived: objectName }] : []),
   ]
 }
 

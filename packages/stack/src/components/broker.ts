@@ -22,9 +22,9 @@ export const brokerSchema = z
     kind: z.literal('broker').describe('A Kafka'),
     ...placementFields('infrastructure'),
     form: z
-      .enum(['brokers', 'strimzi', 'external'])
+      .enum(['brokers', 'external'])
       .default('brokers')
-      .describe('Brokers of the stack, brokers managed by the Strimzi operator, or existing external brokers'),
+      .describe('Brokers of the stack, or existing external brokers, such as those of Strimzi'),
     bootstrap: z
       .array(z.string().regex(/^([^\s:]+|\[[0-9a-fA-F:.]+\]):\d+$/, 'expected host:port'))
       .default([])

@@ -23,6 +23,7 @@ import { claimsPath, type LiveClaim, labelClaims, sizedClaims, withKeptSize } fr
 import type { WantedObject } from '../apply/wanted-object.ts'
 import { deleteDetached, detachPods, type ObjectRequest } from './delete-exactly.ts'
 import { type GiveUpContext, giveUpLost, isMadeFor } from './give-up-lost.ts'
+import { belongsToStrimzi } from './strimzi-objects.ts'
 
 interface RemoveContext extends GiveUpContext {
   readonly kinds: ServedKinds
@@ -50,6 +51,10 @@ export async function removeResource(
   if (restores) {
     await restoreToOwners(scope, { served, name, signal })
     return []
+  }
+  if (await belongsToStrimzi(scope, { served, name, signal })) {
+    await releaseObject(scope, { served, name, signal })
+    return [`${kind} ${name} is left to Strimzi, and no longer belongs to the stack`]
   }
   const keepsData = volumes === 'keep'
   if (keepsData && (await mustStay(scope, { id, served, name, signal }))) {

@@ -6,6 +6,7 @@ import { untilObject } from '../../api/live/informer.ts'
 import type { Live } from '../../api/live/live-object.ts'
 import { type NamespaceScope, neverServesGate, probeLabel } from '../../api/ownership.ts'
 import type { ReplicaPod } from '../../pods/component-pods.ts'
+import { withoutMesh } from '../../pods/without-mesh.ts'
 
 /** The address that a probe connects to. */
 export interface ProbeTarget {
@@ -94,7 +95,7 @@ function podLike(name: string, { like, image, targets }: Parameters<typeof probe
   return {
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: { name, labels: { ...Object.fromEntries(labels), [probeLabel]: 'true' } },
+    metadata: { name, ...withoutMesh({ ...Object.fromEntries(labels), [probeLabel]: 'true' }) },
     spec: {
       restartPolicy: 'Never',
       activeDeadlineSeconds: Math.ceil(patienceMs / 1_000),

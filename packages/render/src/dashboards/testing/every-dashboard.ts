@@ -37,7 +37,7 @@ export function describeDashboards(dashboards: readonly RenderedDashboard[]): st
     panelsOf(rendered).map(({ type, title, fieldConfig, targets }) => {
       const queries = targets.map(({ expr }) => expr.replaceAll(/namespace="\$namespace",?/g, ''))
       const shown = 'unit' in fieldConfig.defaults ? fieldConfig.defaults.unit : type
-      return [rendered.fileName.replace('.json', ''), title, shown, ...queries].join(' | ')
+      return [rendered.topic, title, shown, ...queries].join(' | ')
     }),
   )
 }

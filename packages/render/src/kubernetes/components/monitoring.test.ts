@@ -2,6 +2,7 @@ import {
   AlertmanagerConfig,
   type IAlertmanagerConfig,
 } from '@kubernetes-models/prometheus-operator/monitoring.coreos.com/v1alpha1/AlertmanagerConfig'
+import type { IConfigMap } from 'kubernetes-models/v1'
 import { describe, expect, it, test } from 'vitest'
 import { parse } from 'yaml'
 import { everyDashboard, everything, namespace } from '../../dashboards/testing/every-dashboard.ts'
@@ -140,9 +141,8 @@ describe('Grafana', () => {
   it('uses Loki as a data source if there is one', () => {
     const loki = { url: 'http://loki.example.com:3100' }
     expect(labelled({}, 'grafana_datasource')).toEqual([])
-    expect(labelled({ loki }, 'grafana_datasource')).toMatchObject([
-      { metadata: { name: 'demo-watch-loki' }, data: { 'loki.yaml': expect.stringContaining(`url: ${loki.url}`) } },
-    ])
+    const files = labelled({ loki }, 'grafana_datasource').flatMap((one) => Object.entries((one as IConfigMap).data ?? {}))
+    expect(files).toEqual([[expect.stringMatching(/^loki-\w{12}\.yaml$/), expect.stringContaining(`url: ${loki.url}`)]])
   })
 
   it('loads the dashboards', () => {
@@ -164,9 +164,17 @@ describe('the ConfigMaps of dashboards', () => {
       expect(metadata.labels).toEqual({ 'app.kubernetes.io/name': 'watch', grafana_dashboard: '1' })
   })
 
+  test('share no file name and no title with those of another environment', () => {
+    const stack = { ...everything, environment: 'other' }
+    const others = dashboardConfigMaps({ stack, namespace: 'other', objectName: 'demo-watch', labels: {} })
+    const files = [...objects, ...others].flatMap(({ data }) => Object.entries(data ?? {}))
+    expect(new Set(files.map(([name]) => name)).size).toBe(2 * objects.length)
+    expect(new Set(files.map(([, text]) => JSON.parse(text).title)).size).toBe(2 * objects.length)
+  })
+
   test('contain one dashboard each', () => {
     expect(objects.map(({ metadata, data }) => [metadata.name, Object.keys(data ?? {})])).toEqual(
-      everyDashboard.map(({ fileName }) => [`demo-watch-dashboard-${fileName.replace('.json', '')}`, [fileName]]),
+      everyDashboard.map(({ topic, uid }) => [`demo-watch-dashboard-${topic}`, [`${uid}.json`]]),
     )
     const texts = objects.flatMap(({ data }) => Object.values(data ?? {}))
     expect(texts.map((text) => JSON.parse(text))).toEqual(

@@ -1,4 +1,5 @@
 import type { Component } from '@windlass/stack/component'
+import { digestOf } from '@windlass/target/canonical-json'
 import type { IConfigMap } from 'kubernetes-models/v1'
 import { renderDashboards } from '../../dashboards/render-dashboards.ts'
 import type { ComponentContext, ComponentObjects, ObjectContext } from '../../object/context.ts'
@@ -31,34 +32,35 @@ export function monitoringObjects(context: ComponentContext<'monitoring'>): Comp
 function lokiDataSource(context: ComponentContext<'monitoring'>): readonly Manifest<IConfigMap>[] {
   const { namespace, labels, objectName, stack, component } = context
   if (component.loki === undefined) return []
-  const source = { name: `Loki (${stack.name})`, uid: `${stack.name}-loki`, type: 'loki', access: 'proxy' }
+  const uid = `loki-${digestOf([namespace, stack.name]).slice(0, 12)}`
+  const source = { name: `Loki (${stack.name} in ${namespace})`, uid, type: 'loki', access: 'proxy' }
   return [
     {
       apiVersion: 'v1',
       kind: 'ConfigMap',
       metadata: { name: `${objectName}-loki`, namespace, labels: { ...labels, grafana_datasource: '1' } },
-      data: { 'loki.yaml': toYaml({ apiVersion: 1, datasources: [{ ...source, url: component.loki.url }] }) },
+      data: { [`${uid}.yaml`]: toYaml({ apiVersion: 1, datasources: [{ ...source, url: component.loki.url }] }) },
     },
   ]
 }
 
 /**
  * The dashboards of a stack as ConfigMaps of its `monitoring` component. Grafana's sidecar loads every ConfigMap with
- * the label `grafana_dashboard`.
+ * the label `grafana_dashboard`, and writes those of all namespaces into one directory, so each file is named by its uid.
  */
 export function dashboardConfigMaps(
   context: Pick<ObjectContext, 'stack' | 'namespace' | 'objectName' | 'labels'>,
 ): readonly Manifest<IConfigMap>[] {
   const { stack, namespace, objectName, labels } = context
-  return renderDashboards(stack, namespace).map(({ fileName, dashboard }) => ({
+  return renderDashboards(stack, namespace).map(({ topic, uid, dashboard }) => ({
     apiVersion: 'v1',
     kind: 'ConfigMap',
     metadata: {
-      name: `${objectName}-dashboard-${fileName.replace('.json', '')}`,
+      name: `${objectName}-dashboard-${topic}`,
       namespace,
       labels: { ...labels, grafana_dashboard: '1' },
     },
-    data: { [fileName]: `${JSON.stringify(dashboard, null, 2)}\n` },
+    data: { [`${uid}.json`]: `${JSON.stringify(dashboard, null, 2)}\n` },
   }))
 }
 

@@ -65,13 +65,11 @@ export interface Edge {
 /** Every IPv4 address, as a CIDR block. */
 export const everyAddress = '0.0.0.0/0'
 
-/** The pods of a component. Charts and the Strimzi operator label their pods differently. */
+/** The pods of a component. Charts label their pods differently. */
 export function podsOf(stack: Stack, name: string): OwnPods {
   const component = stack.components[name]
   const policy = objectNameOf(stack, name)
-  if (component?.kind === 'chart') return { kind: 'own', component: name, policy, labels: chartPodLabels(stack, name) }
-  const isStrimzi = component?.kind === 'broker' && component.form === 'strimzi'
-  const labels = isStrimzi ? { 'strimzi.io/cluster': policy, 'strimzi.io/kind': 'Kafka' } : selectorOf(stack, name)
+  const labels = component?.kind === 'chart' ? chartPodLabels(stack, name) : selectorOf(stack, name)
   return { kind: 'own', component: name, policy, labels }
 }
 

@@ -51,10 +51,11 @@ export function externalBrokerEdges(
   from: OwnPods,
   name: string,
   { bootstrap }: ComponentOf<'broker'>,
+  namespace: string,
 ): readonly Edge[] {
   const hosts = bootstrap.map((address) => {
     const [, host = '', port = ''] = /^(.*):(\d+)$/.exec(address) ?? []
-    return { host, port: Number(port) }
+    return qualified({ host, port: Number(port) }, namespace)
   })
   return hostEdges({ from, hosts, title: name, why: `the brokers of ${name}` })
 }
@@ -75,14 +76,14 @@ export function detectorEdges(from: OwnPods, detector: ComponentOf<'detector'>):
   ]
 }
 
-/** Connections of a client of Ethereum to the URLs among `words`. A name without dots is a Service of its own namespace. */
+/** Connections of a client of Ethereum to the URLs among `words`. */
 export function clientEdges(from: OwnPods, words: readonly string[], namespace: string): readonly Edge[] {
   const hosts = words
     .flatMap((word) => word.match(/\b(https?|wss?):\/\/[^\s,]+/g) ?? [])
     .filter((url) => URL.canParse(url))
     .map(hostOf)
     .filter(({ host }) => !/^(localhost$|127\.|\[::1\])/.test(host))
-    .map(({ host, port }) => ({ host: /[.:]/.test(host) ? host : `${host}.${namespace}.svc`, port }))
+    .map((host) => qualified(host, namespace))
   return hostEdges({ from, hosts, title: 'what its description names', why: 'calls what its description names' })
 }
 
@@ -107,6 +108,11 @@ const usualPorts: Readonly<Record<string, number>> = {
   'wss:': 443,
   'redis:': 6379,
   'rediss:': 6379,
+}
+
+/** A name without dots is a Service of the stack's own namespace. */
+function qualified({ host, port }: Host, namespace: string): Host {
+  return { host: /[.:]/.test(host) ? host : `${host}.${namespace}.svc`, port }
 }
 
 function hostOf(url: string): Host {

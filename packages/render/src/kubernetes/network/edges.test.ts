@@ -1,6 +1,7 @@
 import type { StackDescription } from '@windlass/stack/description'
 import type { Stack } from '@windlass/stack/stack'
 import { describe, expect, it } from 'vitest'
+import { namespaceOf } from '../../object/context.ts'
 import { stackOf } from '../testing/stack-of.ts'
 import type { Callee, Caller, Edge } from './edge.ts'
 import { edgesOf } from './edges.ts'
@@ -114,24 +115,11 @@ describe('Kafka', () => {
     ])
   })
 
-  it('of Strimzi also accepts its operators, and may call the Kubernetes API', () => {
-    const edges = edgesIn({ web: { ...web, needs: ['kafka'] }, kafka: { kind: 'broker', form: 'strimzi' } })
-    expect(edges).toEqual([
-      'kafka > kafka: 9090,9091,8443 (brokers, controllers, and operators of topics and users)',
-      '*/cluster-operator > kafka: 9090,9091,8443 (the operator)',
-      'kafka > 10.0.0.0/8: 443,6443 (the Kubernetes API)',
-      'kafka > 100.64.0.0/10: 443,6443 (the Kubernetes API)',
-      'kafka > 172.16.0.0/12: 443,6443 (the Kubernetes API)',
-      'kafka > 192.168.0.0/16: 443,6443 (the Kubernetes API)',
-      'web > kafka: 9092 (needs kafka)',
-    ])
-  })
-
-  it('of Strimzi is selected by the labels that its operator sets on pods', () => {
-    const stack = stackOf({ web: { ...web, needs: ['kafka'] }, kafka: { kind: 'broker', form: 'strimzi' } })
-    expect(edgesOf(stack).find(({ why }) => why === 'needs kafka')?.to).toMatchObject({
-      labels: { 'strimzi.io/cluster': 'shop-kafka', 'strimzi.io/kind': 'Kafka' },
-    })
+  it('with a bare name is called in the namespace of the stack', () => {
+    const bootstrap = ['orders-kafka-bootstrap:9092']
+    const stack = stackOf({ web: { ...web, needs: ['kafka'] }, kafka: { kind: 'broker', form: 'external', bootstrap } })
+    const edge = edgesOf(stack).find(({ why }) => why === 'the brokers of kafka')
+    expect(edge?.to).toMatchObject({ kind: 'foreign', namespace: namespaceOf(stack) })
   })
 
   it('outside the cluster is called at any address, on the ports of its bootstrap addresses', () => {

@@ -43,12 +43,6 @@ const controlPlanes = {
 /** Port at which a Linkerd proxy accepts traffic from the proxies of other pods. */
 const linkerdInboundPort = 4143
 
-/** Strimzi's own ports: quorum of the controllers, replication and administration, agent of each broker. */
-const strimziPorts = { controlPlane: 9090, replication: 9091, agent: 8443 }
-
-/** The operator runs in its own namespace, which only the cluster knows. */
-const operator: ForeignPods = { kind: 'foreign', title: 'Strimzi', labels: { 'strimzi.io/kind': 'cluster-operator' } }
-
 /**
  * Every connection that the description of a stack declares or its components require, and no other.
  *
@@ -78,7 +72,6 @@ function componentEdges(stack: Stack, name: string, component: Component): reado
   return [
     ...callEdges(stack, name, component),
     ...(peerPorts.length === 0 ? [] : [{ from: pods, to: pods, ports: peerPorts, why: 'its other replicas' }]),
-    ...(component.kind === 'broker' && component.form === 'strimzi' ? strimziEdges(pods) : []),
     ...(component.pod.rights.length > 0 ? kubernetesApiEdges(pods) : []),
     ...egressEdges(pods, component.egress),
     ...(component.kind === 'detector' ? detectorEdges(pods, component) : []),
@@ -143,7 +136,8 @@ function callEdges(stack: Stack, name: string, component: PodComponent | Compone
   return [...called].toSorted().flatMap((other): readonly Edge[] => {
     const callee = stack.components[other]
     if (callee === undefined || other === name) return []
-    if (callee.kind === 'broker' && callee.form === 'external') return externalBrokerEdges(from, other, callee)
+    if (callee.kind === 'broker' && callee.form === 'external')
+      return externalBrokerEdges(from, other, callee, namespaceOf(stack))
     const why = component.needs.includes(other) ? `needs ${other}` : `calls ${other}`
     // A policy without ports allows all of them: the description does not contain the ports of a chart.
     if (callee.kind === 'chart') return [{ from, to: podsOf(stack, other), ports: [], why }]
@@ -162,9 +156,9 @@ function metricsEdges(stack: Stack, monitoring: ComponentOf<'monitoring'>): read
   })
 }
 
-/** The Job that creates the topics of the stack's own brokers; Strimzi creates topics itself. */
+/** The Job that creates the topics of the stack's own brokers. */
 function topicEdges(stack: Stack, name: string, broker: ComponentOf<'broker'>): readonly Edge[] {
-  if (broker.form !== 'brokers' || Object.keys(broker.topics).length === 0) return []
+  if (Object.keys(broker.topics).length === 0) return []
   const from = companionPodsOf(stack, name, 'topics')
   return [{ from, to: podsOf(stack, name), ports: portsFor(broker, 'clients'), why: 'creates the topics' }]
 }
@@ -203,16 +197,6 @@ function sidecarPorts(component: Component): Edge['ports'] {
 
 function portsFor(component: Component, caller: ComponentPort['callers'][number]): Edge['ports'] {
   return tcp(...portsOf(component).flatMap(({ port, callers }) => (callers.includes(caller) ? [port] : [])))
-}
-
-/** Connections that Kafka by Strimzi requires: between its brokers, from its operators, and to the Kubernetes API. */
-function strimziEdges(kafka: OwnPods): readonly Edge[] {
-  const ports = tcp(...Object.values(strimziPorts))
-  return [
-    { from: kafka, to: kafka, ports, why: 'brokers, controllers, and operators of topics and users' },
-    { from: operator, to: kafka, ports, why: 'the operator' },
-    ...kubernetesApiEdges(kafka),
-  ]
 }
 
 /** The proxy in every pod calls the control plane of the mesh. Without this connection no pod starts. */

@@ -16,7 +16,7 @@ interface Actor extends Host {
   /** `topics`, `backup` or `acme`, if the pod serves the component without being its replica. */
   readonly companion?: string
   /** Role of a pod that is not part of the stack. */
-  readonly foreign?: 'controller' | 'prometheus' | 'dns' | 'operator' | 'mesh' | 'messaging' | 'stranger'
+  readonly foreign?: 'controller' | 'prometheus' | 'dns' | 'mesh' | 'messaging' | 'stranger'
 }
 
 const namespace = 'random-test'
@@ -69,10 +69,7 @@ function actorsOf(stack: Stack): readonly Actor[] {
     if (description.kind === 'ingress')
       return [{ ...podIn(namespace, { 'acme.cert-manager.io/http01-solver': 'true' }), component, companion: 'acme' }]
     if (!('pod' in description) || isElsewhere(description)) return []
-    const isStrimzi = description.kind === 'broker' && description.form === 'strimzi'
-    const labels = isStrimzi
-      ? { 'strimzi.io/cluster': `random-${component}`, 'strimzi.io/kind': 'Kafka', 'strimzi.io/pool-name': 'brokers' }
-      : { ...labelled(component), 'pod-template-hash': 'f00' }
+    const labels = { ...labelled(component), 'pod-template-hash': 'f00' }
     return [{ ...podIn(namespace, labels), component }, { ...podIn(namespace, labels), component }, ...companions]
   })
   return [
@@ -82,7 +79,6 @@ function actorsOf(stack: Stack): readonly Actor[] {
     { ...podIn('monitoring', { app: 'prometheus' }), foreign: 'prometheus' },
     { ...podIn('observability', {}), foreign: 'prometheus' },
     { ...podIn('kube-system', { 'k8s-app': 'kube-dns' }), foreign: 'dns' },
-    { ...podIn('kafka', { 'strimzi.io/kind': 'cluster-operator' }), foreign: 'operator' },
     { ...podIn('istio-system', { app: 'istiod' }), foreign: 'mesh' },
     { ...podIn('linkerd', { 'linkerd.io/control-plane-component': 'destination' }), foreign: 'mesh' },
     { ...podIn('messaging', { app: 'kafka' }), foreign: 'messaging' },
@@ -147,8 +143,6 @@ function portsMet(stack: Stack, from: Actor, to: Actor): readonly number[] {
   if (to.companion !== undefined) return []
   const portsFor = (caller: 'clients' | 'peers' | 'metrics') =>
     portsOf(callee).flatMap((port) => (port.callers.includes(caller) ? [port.port] : []))
-  const strimziPorts = callee.kind === 'broker' && callee.form === 'strimzi' ? [9090, 9091, 8443] : []
-  if (from.foreign === 'operator') return strimziPorts
   if (from.foreign === 'prometheus') return isRead(stack, from) ? portsFor('metrics') : []
   if (from.foreign === 'controller') {
     const routes = controlled.flatMap((ingress) => ingress.routes).filter(({ component }) => component === to.component)
@@ -163,7 +157,7 @@ function portsMet(stack: Stack, from: Actor, to: Actor): readonly number[] {
     return [...portsFor('clients'), ...(callee.kind === 'chain' ? [callee.ports.metrics] : [])]
   }
   if (from.companion !== undefined) return []
-  if (isSame) return [...portsFor('peers'), ...strimziPorts]
+  if (isSame) return portsFor('peers')
   if (!calledBy(caller).includes(to.component ?? '')) return []
   const sidecars = 'pod' in callee ? Object.values(callee.pod.sidecars) : []
   return [...portsFor('clients'), ...sidecars.flatMap(({ ports }) => Object.values(ports))]
@@ -206,7 +200,7 @@ function callerPorts(stack: Stack, from: Actor, to: Actor): readonly number[] {
     return backupMethod(caller) === 'snapshot' && !/:|^169\.254\./.test(to.address) ? [443, 6443] : []
   const apiPorts = isPrivate(to) ? [443, 6443] : []
   if (from.companion !== undefined) return []
-  const asksApi = caller.pod.rights.length > 0 || (caller.kind === 'broker' && caller.form === 'strimzi')
+  const asksApi = caller.pod.rights.length > 0
   return [
     ...(asksApi ? apiPorts : []),
     ...caller.egress.flatMap(({ cidr, ports }) => (insideOf[cidr]?.(to.address) ? ports : [])),

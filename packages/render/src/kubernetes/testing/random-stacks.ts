@@ -204,7 +204,7 @@ function cache(seed: Seed, earlier: readonly Earlier[]): Described {
 }
 
 function broker(seed: Seed, earlier: readonly Earlier[]): Described {
-  const form = (['brokers', 'strimzi', 'external'] as const)[seed.form % 3] ?? 'brokers'
+  const form = seed.form % 3 === 2 ? 'external' : 'brokers'
   const [kafka = 1, controller = 2] = seed.ports
   return {
     kind: 'broker',

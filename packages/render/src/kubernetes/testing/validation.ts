@@ -16,7 +16,7 @@ const packages: Readonly<Record<string, string>> = {
 }
 
 /** Groups whose types no library has: only the real API server checks them. */
-const unknownGroups: ReadonlySet<string> = new Set(['kafka.strimzi.io', 'snapshot.storage.k8s.io'])
+const unknownGroups: ReadonlySet<string> = new Set(['snapshot.storage.k8s.io'])
 
 const models = new Map<string, ModelClass | undefined>()
 

@@ -14,18 +14,10 @@ import { componentPods } from '../component-pods.ts'
 import { storingReplicas } from '../replicas.ts'
 import { accessSecrets } from './access.ts'
 import { brokerVariables, kafkaDirectory, kafkaFiles, replicationFactor } from './kafka-files.ts'
-import { strimziObjects } from './strimzi.ts'
 
-/** A Kafka: our own brokers, those of the Strimzi operator, or only the secrets for connecting to existing ones. */
+/** A Kafka: our own brokers, or only the secrets for connecting to existing ones. */
 export function brokerObjects(context: ComponentContext<'broker'>): ComponentObjects {
-  switch (context.component.form) {
-    case 'brokers':
-      return kafkaObjects(context)
-    case 'strimzi':
-      return strimziObjects(context)
-    case 'external':
-      return { objects: accessSecrets(context).objects }
-  }
+  return context.component.form === 'external' ? { objects: accessSecrets(context).objects } : kafkaObjects(context)
 }
 
 const topicResources = { requests: { cpu: '100m', memory: '256Mi' }, limits: { cpu: '1', memory: '512Mi' } } as const

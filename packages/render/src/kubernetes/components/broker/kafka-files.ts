@@ -21,7 +21,7 @@ export function replicationFactor(replicas: number): number {
 }
 
 /** The number of copies, and how many of them must be written: of three copies, one may be unavailable. */
-export function copyProperties(replicas: number) {
+function copyProperties(replicas: number) {
   const copies = replicationFactor(replicas)
   const written = Math.max(1, copies - 1)
   return {

@@ -1,0 +1,21 @@
+import { expect, test } from 'vitest'
+import { parseStack } from './stack.ts'
+
+test.each([
+  [{}, 'shop-kafka-kafka-bootstrap:9192'],
+  [{ formerName: 'queue' }, 'shop-queue-kafka-bootstrap:9192'],
+])('a stored Kafka of Strimzi with %j opens as an external one at %s', (settings, address) => {
+  const topics = { orders: { partitions: 8, retentionHours: 168 } }
+  const kafka = { kind: 'broker', form: 'strimzi', bootstrap: [], ports: { kafka: 9192, controller: 9093 }, topics }
+  const { components } = parseStack({
+    name: 'shop',
+    environment: 'staging',
+    target: { kubernetes: { context: 'own', namespace: 'shop' } },
+    preflight: {},
+    components: { kafka: { ...kafka, ...settings }, own: { kind: 'broker' } },
+  })
+  expect(components).toMatchObject({
+    kafka: { form: 'external', bootstrap: [address], topics },
+    own: { form: 'brokers' },
+  })
+})
