@@ -51,6 +51,8 @@ export class SimulatedCosmos {
   references: string[] | undefined = ['first', 'second']
   /** If set, the stack has a sentry, which syncs for this long after each start. */
   sentrySyncMs: number | undefined
+  /** Whether the validator gets its blocks from the sentry. */
+  needsSentry = false
   /** If set, it decides what the sentry answers, which is nothing while it returns undefined. */
   viewOfSentry: (() => SentryView | undefined) | undefined
   /** The node follows the chain, and votes, this far below its head. */
@@ -135,7 +137,11 @@ export class SimulatedCosmos {
       ...one,
       gates: [...one.gates, one.component === 'sentry' ? sentryGate : gate],
     }))
-    return outcomeOf(this.simulation.deploy({ ...rendered, workloads }, { description, consents: new Set(consents) }))
+    const needs = this.needsSentry ? ['sim/sentry'] : []
+    const resources = rendered.resources.map((one) =>
+      one.component === 'a' ? { ...one, needs: [...one.needs, ...needs] } : one,
+    )
+    return outcomeOf(this.simulation.deploy({ resources, workloads }, { description, consents: new Set(consents) }))
   }
 
   run(command: 'stop' | 'start' | 'restart', ...consents: Consent[]): Promise<string> {

@@ -30,6 +30,8 @@ interface Sentry {
   readonly blocksPerSecond: number
   /** A sentry that meets a sibling first leaves the block sync at once. */
   readonly claimsSync: boolean
+  /** Whether the validator gets its blocks from it. */
+  readonly isNeeded: boolean
 }
 
 const delays = fc.oneof(fc.integer({ min: 0, max: 20_000 }), fc.integer({ min: 0, max: 200_000 }), fc.constant(never))
@@ -38,6 +40,7 @@ const sentries = fc.record({
   dialMs: delays,
   blocksPerSecond: fc.constantFrom(1.5, 5, 100),
   claimsSync: fc.boolean(),
+  isNeeded: fc.boolean(),
 })
 const stories: fc.Arbitrary<Story> = fc.record({
   downMs: fc.oneof(fc.integer({ min: 12_000, max: 60_000 }), fc.integer({ min: 60_000, max: 400_000 })),
@@ -54,6 +57,7 @@ async function cutPower({ downMs, network, hasSpare, hasVoteFile, reference, sen
     hasVoteFile,
     references: reference === undefined ? undefined : ['first'],
     sentrySyncMs: sentry && 1,
+    needsSentry: sentry?.isNeeded === true,
     othersPower: network === 'needed' ? 15 : 90,
   })
   await chain.up({ requests: requestsWithValidators })
@@ -133,6 +137,7 @@ function isUndetectable({ network, reference, sentry }: Story): boolean {
 function isDecidable({ network, reference, sentry }: Story): boolean {
   const hasReference = typeof reference === 'number' && reference < never
   if (network === 'needed' || (sentry && sentry.dialMs < never)) return true
+  if (network === 'runs' && sentry?.isNeeded) return false
   // A sentry that never finds a peer does not confirm the halt that a reference shows.
   return hasReference && (network === 'runs' || (sentry?.claimsSync ?? true))
 }
@@ -140,7 +145,11 @@ function isDecidable({ network, reference, sentry }: Story): boolean {
 test('after a power cut, no key starts beside a spare, and none stays idle without a page', async () => {
   const outcomes = new Set<string>()
   const property = fc.asyncProperty(stories, async (story) => {
-    const { answer, starts } = await boot(await cutPower(story))
+    const cut = await cutPower(story)
+    const { answer, starts } = await boot(cut)
+    // Behind a sentry that lags, the key would vote at heights that a spare may have signed before it ended.
+    if (answer?.state === 'no' && story.sentry?.isNeeded)
+      expect(cut.chain.viewOfSentry?.()?.height).toBeGreaterThanOrEqual(cut.chain.height - 2)
     outcomes.add(answer?.state ?? '')
     if (story.hasSpare && !isUndetectable(story)) expect(starts).toBe(false)
     if (!story.hasSpare && isDecidable(story)) expect({ answer, starts }).toMatchObject({ starts: true })
@@ -151,7 +160,7 @@ test('after a power cut, no key starts beside a spare, and none stays idle witho
   expect([...outcomes].toSorted()).toEqual(['excused', 'no', 'unwitnessed', 'yes'])
 })
 
-const prompt: Sentry = { loadMs: 0, dialMs: 0, blocksPerSecond: 100, claimsSync: false }
+const prompt: Sentry = { loadMs: 0, dialMs: 0, blocksPerSecond: 100, claimsSync: false, isNeeded: true }
 const plain: Story = {
   downMs: 120_000,
   network: 'runs',
@@ -172,6 +181,11 @@ test.each<[string, Partial<Story>, string, number]>([
   const { answer, starts, afterMs } = await boot(await cutPower({ ...plain, ...story }))
   expect([JSON.stringify(answer), starts]).toEqual([expect.stringContaining(words), true])
   expect(afterMs).toBeLessThanOrEqual(withinMs)
+})
+
+test('a reference does not clear a key whose sentry is cut off', async () => {
+  const { answer } = await boot(await cutPower({ ...plain, reference: 0, sentry: { ...prompt, dialMs: never } }))
+  expect(answer).toEqual({ state: 'unwitnessed', reason: expect.stringContaining('would vote at old heights') })
 })
 
 test.each(['stopped', 'removed'])('a key keeps waiting while its only witness is %s', async (how) => {

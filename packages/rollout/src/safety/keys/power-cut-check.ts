@@ -79,7 +79,8 @@ async function askOnce(
   }
   const answer =
     seen.upToDate.length > 0 ? await askForeignVotes(seen.upToDate, { ...query, needsBlock: true }) : undefined
-  if (answer !== undefined && answer.state !== 'unknown') return { state: answer.state }
+  if (answer?.state === 'yes') return { state: 'yes' }
+  if (answer?.state === 'no') return judgeSentries(signer, seen)
   const awaited = absent.length > 0 ? absent : witnesses.map(({ name }) => name)
   if (!seen.isStalled) return { state: 'waiting', reason: waitInWords(awaited, seen) }
   if (answer !== undefined) return { state: 'unwitnessed', reason: answer.reason }
@@ -87,6 +88,21 @@ async function askOnce(
   const judged = await judgeStandstill(witnesses, query, { seen, hadThird })
   if (judged.state !== 'unwitnessed' || absent.length === 0) return judged
   return { state: 'unwitnessed', reason: `its only witnesses do not run, so start ${absent.join(', ')}` }
+}
+
+/** Behind sentries that lag, a node takes their height for the present, and votes again where a spare may have voted. */
+function judgeSentries(signer: GuardedSigner, { witnesses, upToDate, isStalled }: Progress): PowerCutAnswer {
+  const needed = sentryChains(signer.rendered.workloads)
+    .map(({ resource }) => resource)
+    .filter((resource) => needsOf(signer, signer.resource).has(resource))
+  const sentries = witnesses.map(({ name }) => name).filter((name) => needed.includes(resourceOf(signer, name) ?? ''))
+  if (sentries.length === 0 || upToDate.some(({ name }) => sentries.includes(name))) return { state: 'no' }
+  const names = sentries.join(' or ')
+  if (!isStalled) return { state: 'waiting', reason: `it starts once ${names} is up to date` }
+  return {
+    state: 'unwitnessed',
+    reason: `until ${names} gains blocks, it would vote at old heights, which a spare may have signed`,
+  }
 }
 
 /** Builds the query for the key of a replica. Returns undefined unless it is known to vote with a key in its own home. */
@@ -119,11 +135,16 @@ function resourceOf({ observation }: GuardedSigner, node: string): string | unde
 }
 
 /** Whether a resource starts only after the signer, because it needs that. */
-function waitsFor({ resource, rendered }: GuardedSigner, other: string | undefined): boolean {
-  const needsOf = (id: string | undefined) => rendered.resources.find((one) => one.id === id)?.needs ?? []
-  const needed = new Set(needsOf(other))
-  for (const id of needed) for (const next of needsOf(id)) needed.add(next)
-  return needed.has(resource)
+function waitsFor(signer: GuardedSigner, other: string | undefined): boolean {
+  return needsOf(signer, other).has(signer.resource)
+}
+
+/** Finds all that a resource needs, also through others. */
+function needsOf({ rendered }: GuardedSigner, resource: string | undefined): ReadonlySet<string> {
+  const directNeedsOf = (id: string | undefined) => rendered.resources.find((one) => one.id === id)?.needs ?? []
+  const needed = new Set(directNeedsOf(resource))
+  for (const id of needed) for (const next of directNeedsOf(id)) needed.add(next)
+  return needed
 }
 
 function waitInWords(witnesses: readonly string[], { advancing }: Progress): string {
