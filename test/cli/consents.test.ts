@@ -46,7 +46,11 @@ const exemptions: readonly (readonly [commands: string[], consents: Consent[], r
     'it refuses nothing, and only a deploy brings other settings',
   ],
   [['failover'], ['cancel-upgrade'], 'it neither rolls back nor drops an upgrade from the file'],
-  [releases.filter((name) => !['rollback', 'abort'].includes(name)), ['migrated-data'], 'it refuses only rollbacks'],
+  [
+    [...releases, ...actions].filter((name) => !['rollback', 'abort'].includes(name)),
+    ['migrated-data'],
+    'it refuses only rollbacks',
+  ],
   [actions, ['consensus-risk'], 'they bring no other genesis'],
   [actions, ['start-stopped'], 'they bring back no removed node'],
   [['start', 'drill'], ['quorum-loss', 'abandon-migration', 'missed-proposal'], 'they stop nothing'],

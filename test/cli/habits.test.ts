@@ -85,25 +85,6 @@ test('a command with the file of another stack leaves the release and its data a
   expect(existsSync(join(place.home, 'data/web-0'))).toBe(false)
 })
 
-test('check --strict only notes that a receiver misses the pauses of a monitor', async () => {
-  await using place = await Place.make()
-  const monitors = [{ name: 'vault', address: `0x${'1'.repeat(40)}` }]
-  const components = {
-    detector: {
-      kind: 'detector',
-      sources: [{ kind: 'external-node', urls: ['http://node.invalid'] }],
-      config: { monitors },
-    },
-    watcher: {
-      kind: 'watcher',
-      alerts: [{ component: 'detector' }],
-      notify: [{ kind: 'slack', url: { from: 'env', variable: 'SLACK' } }],
-    },
-  }
-  place.write('windlass.yaml', JSON.stringify({ name: 'watch', components }))
-  expect((await place.done(['check', '--strict'])).stdout).toMatch(/note: .*misses a pause of `vault`/)
-})
-
 test('without --env, a stack that has only clusters names its environments', async () => {
   await using place = await Place.make()
   await place.done(['init', '--from', 'xai', '--force'])

@@ -28,7 +28,7 @@ function factsOf({ lastEpoch, importedEpoch, stoppedInEpoch, isFresh, failing }:
   const keys = beacon.spec.publicKeys
   const slashingHistory = { importedEpochs: { [keys[0] ?? '']: importedEpoch } }
   const holder = { name: 'validators', resource: 'validators', keys, addresses: [], slashingHistory }
-  const readiness = { sinceMs: clock.nowMs() + ((stoppedInEpoch ?? 0) - 10) * epochMs }
+  const readiness = { condition: { kind: 'stopped' }, sinceMs: clock.nowMs() + ((stoppedInEpoch ?? 0) - 10) * epochMs }
   const stopped = stoppedInEpoch ? [{ name: 'validators-0', readiness }] : []
   const resources = [
     { component: 'node', replicas: [{}] },

@@ -206,7 +206,7 @@ test('a release returns to old replicas that have passed on the migrated data, a
 })
 
 test.each([
-  [200, { verdict: { outcome: 'verified' } }],
+  [200, { state: 'deployed', verdict: { unverified: [{ kind: 'outage' }] } }],
   [500, kept('the old version fails on the data')],
 ])('if the old replicas fail on the migrated data, a release that answers %i goes forward', async (status, result) => {
   const statusOf = ({ version, schema }: Call) => (version === 2 ? status : schema === 1 ? 200 : 500)
