@@ -4,14 +4,15 @@ import { expect, test } from 'vitest'
 import { CommandPlace } from './harness/command-place.ts'
 import { kubectl } from './harness/kubectl.ts'
 
-function writeManifests({ directory }: CommandPlace, version: string) {
+function writeManifests({ directory }: CommandPlace, version: string, field = 'data') {
+  const encode = field === 'data' ? btoa : String
   const objects = [
     { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings' }, data: { version } },
     {
       apiVersion: 'v1',
       kind: 'Secret',
       metadata: { name: 'logins' },
-      data: { USER: btoa('app'), API_KEY: btoa(`key ${version}`) },
+      [field]: { USER: encode('app'), API_KEY: encode(`key ${version}`) },
     },
   ]
   writeFileSync(join(directory, 'app.yaml'), objects.map((object) => JSON.stringify(object)).join('\n---\n'))
@@ -34,6 +35,29 @@ test('a rollback names the keys of Secrets that go back, and --keep-secrets keep
     'Secret logins gets the values of release 1 again: API_KEY.',
   )
   expect(await state()).toEqual(['one', 'key one'])
+})
+
+test.each([
+  [[], 'data'],
+  [['--keep-secrets', '--force-conflicts'], 'data'],
+  [[], 'stringData'],
+])('a rollback with %j keeps a value that kubectl has set instead of one in %s', async (flags, field) => {
+  await using place = await CommandPlace.make({
+    stack: { components: { app: { kind: 'manifests', path: 'app.yaml' } } },
+  })
+  const read = (object: string, key: string) => kubectl(place.namespace, 'get', object, '-o', `jsonpath={.data.${key}}`)
+  const state = async () => [await read('configmap/settings', 'version'), atob(await read('secret/logins', 'API_KEY'))]
+  for (const version of ['one', 'two']) {
+    writeManifests(place, version, field)
+    await place.ends(0, 'deploy')
+  }
+  await kubectl(place.namespace, 'patch', 'secret/logins', '-p', '{"stringData":{"API_KEY":"rotated"}}')
+
+  const { stderr } = await place.ends(0, 'rollback', '1', ...flags)
+  expect(stderr).toContain('Secret logins keeps the values that were set outside Windlass: API_KEY.')
+  expect(await state()).toEqual(['one', 'rotated'])
+  await place.ends(0, 'rollback', '2', ...flags)
+  expect(await state()).toEqual(['two', 'rotated'])
 })
 
 test('production refuses a new placeholder by its key, and warns of one that runs', async () => {

@@ -41,3 +41,14 @@ test('scale and deploy take effect after an autoscaler and kubectl have set the 
   await scaleByHand(1)
   await expect.poll(async () => (await place.run('health')).stdout, { interval: 3_000 }).toMatch(/^healthy/m)
 })
+
+test('a rollback keeps the replicas that kubectl has added', async () => {
+  const stack = { components: { web: { ...standInService, replicas: 1 } } }
+  await using place = await CommandPlace.make({ stack, images: await standInImages() })
+  await place.ends(0, 'deploy')
+  place.write({ web: { env: { VERSION: '2' } } })
+  await place.ends(0, 'deploy')
+  await kubectl(place.namespace, 'scale', 'deployment/tested-web', '--replicas=2')
+  expect((await place.ends(0, 'rollback')).stderr).toContain('web stays at 2 replicas')
+  expect(await kubectl(place.namespace, 'get', 'deployment/tested-web', '-o', 'jsonpath={.spec.replicas}')).toBe('2')
+})

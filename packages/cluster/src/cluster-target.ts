@@ -81,7 +81,7 @@ interface ClusterTargetOptions extends NamespaceScope {
 /** The Kubernetes target, with further operations that only a cluster needs. */
 export interface ClusterTarget extends Target, Disposable {
   readonly existing: ExistingObjects
-  readonly storedValues: Pick<StoredValues, 'nameOf' | 'filled'>
+  readonly storedValues: Pick<StoredValues, 'nameOf' | 'filled' | 'setByOthers'>
   /** Gives a resource of an earlier release the secret values that it has in a later one. */
   withSecretsOf(later: Resource, earlier: Resource, signal: AbortSignal): Promise<Resource>
   /**

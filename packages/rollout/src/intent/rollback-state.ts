@@ -1,9 +1,10 @@
+import { maySign } from '@windlass/interfaces/signing'
 import { nameIn, namesIn } from '@windlass/stack/former-name'
 import { withSizesOf } from '@windlass/stack/sizes'
 import { componentsAsStored, storedStack } from '@windlass/stack/stored-stack'
-import type { DescribedRelease } from '@windlass/target/holders-of'
+import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
 import type { Rendered, Resource } from '@windlass/target/resource'
-import { identityOf } from '@windlass/target/resource-id'
+import { identityOf, isKind } from '@windlass/target/resource-id'
 import {
   type ComponentChange,
   componentChange,
@@ -12,7 +13,7 @@ import {
   resourcesOf,
 } from '../records/component-state.ts'
 import { isBroken } from '../records/failed-checks.ts'
-import { withComponentsOf, withSettingsOf } from '../records/present-release.ts'
+import { presentRelease, withComponentsOf, withSettingsOf } from '../records/present-release.ts'
 import type { Release } from '../records/release.ts'
 import { hasFailed, type RollbackChoice } from '../records/rollback-destination.ts'
 import { type Render, redescribed, relinked } from './redescribe.ts'
@@ -50,11 +51,8 @@ export async function rollbackState(
   const names = only ? withBuilds(only.names, only.present, destination) : componentNames(destination)
   const base = only ? withSettingsOf(destination.description, only.present.description, names) : destination.description
   const description = names.reduce((stack, name) => {
-    const sized = withKeptSizes(
-      stack,
-      name,
-      inForce({ choice, destination, name }, ({ sizes }) => sizes.length > 0),
-    )
+    const source = inForce({ choice, destination, name }, ({ sizes }) => sizes.length > 0)
+    const sized = withKeptSizes(stack, name, source, replicasByHand(choice, source.name))
     return sized === stack || tools.isValid(sized) ? sized : stack
   }, base)
 
@@ -118,9 +116,26 @@ function inForce(
   return { release, name: nameAt(release) ?? name }
 }
 
-function withKeptSizes(description: unknown, name: string, source: ReturnType<typeof inForce>): unknown {
+/** Returns the replicas of a stateless service that somebody has scaled up outside Windlass, as with `kubectl scale`. */
+function replicasByHand({ releases, observation }: RollbackChoice, name: string): number | undefined {
+  const present = observation && presentRelease(releases, observation)
+  const { kind, replicas = 0, autoscaling } = storedStack(present?.description).components[name] ?? {}
+  if (present === undefined || kind !== 'service' || autoscaling !== undefined) return undefined
+  if (holdersOf(present).some(({ component, signs }) => component === name && maySign(signs))) return undefined
+  const observed = observation?.resources.find(({ id, component }) => component === name && isKind(id, 'Deployment'))
+  const desired = observed?.desiredReplicas ?? 0
+  return desired > replicas ? desired : undefined
+}
+
+function withKeptSizes(
+  description: unknown,
+  name: string,
+  source: ReturnType<typeof inForce>,
+  replicas: number | undefined,
+): unknown {
   const components = componentsAsStored(description)
-  const sized = withSizesOf(componentsAsStored(source.release.description)[source.name], components[name])
+  const kept = componentsAsStored(source.release.description)[source.name]
+  const sized = withSizesOf(replicas === undefined ? kept : { ...kept, replicas }, components[name])
   return sized === components[name]
     ? description
     : { ...storedStack(description), components: { ...components, [name]: sized } }

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { CodedError } from '@windlass/errors/coded-error'
 import { stackSchema } from '@windlass/stack/stack'
+import type { Observation } from '@windlass/target/observation'
 import { haltHeightIn } from '../plan/chain-gate.ts'
 import { changedMigrators } from '../plan/data/may-migrate.ts'
 import { isRepeatedMigration } from '../plan/data/repeated-migration.ts'
@@ -38,6 +39,8 @@ export interface RollbackChoice {
   readonly only?: readonly string[] | undefined
   /** What runs now, with the effects of unfinished releases. */
   readonly present?: Release | undefined
+  /** Shows the services that were scaled by hand. */
+  readonly observation?: Pick<Observation, 'resources'> | undefined
   readonly verdictOf?: Verdicts | undefined
 }
 

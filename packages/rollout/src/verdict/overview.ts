@@ -7,10 +7,12 @@ import { hasTrait } from '../findings/causes.ts'
 import type { Finding } from '../findings/finding.ts'
 import { type SnapshotOptions, takeSnapshot } from '../findings/snapshot.ts'
 import { type ReleaseStatusReport, statusWithReleases } from '../findings/status.ts'
+import { readActions } from '../records/action-history.ts'
 import { brokenOffRelease, expectedRelease, latestRelease } from '../records/history.ts'
 import type { Release } from '../records/release.ts'
 import type { Verdict } from '../records/verdict-schema.ts'
 import { migratedVerdict, readVerdicts } from '../records/verdicts.ts'
+import { commandOf } from '../store/command.ts'
 import type { TargetContext } from '../store/target-context.ts'
 import { openChecksIn } from './open-checks/shown-checks.ts'
 import { withOpenChecks } from './open-checks/stored-checks.ts'
@@ -54,7 +56,9 @@ export async function overviewOf(context: TargetContext & Pick<SnapshotOptions, 
     release && (await readVerdicts({ records: target.records, signal }).catch(mayFail({ fallback: migratedVerdict })))
   const stored = release && verdictOf?.(release)
   const mayHaveRecovered = release && stored?.whyKept !== undefined && seen.unverified
-  const verdict = mayHaveRecovered ? withOpenChecks(stored, release, seen.unverified) : stored
+  const current = mayHaveRecovered ? withOpenChecks(stored, release, seen.unverified) : stored
+  const verdict =
+    current && release && release === brokenOff ? await withoutOutdatedAdvice(current, release, context) : current
   const isEmpty = status.replicas.length === 0 && problems.every(({ cause }) => cause === 'no-release')
   return {
     ...status,
@@ -64,6 +68,24 @@ export async function overviewOf(context: TargetContext & Pick<SnapshotOptions, 
     rolledBack: lastRolledBack(releases),
     halts: (seen.chains ?? []).flatMap((chain) => haltOf(chain, findings) ?? []),
   }
+}
+
+/** Drops what a failed release has said about its component, if an action such as a resync has changed that since. */
+async function withoutOutdatedAdvice(
+  verdict: Verdict,
+  release: Release,
+  { target, signal }: TargetContext,
+): Promise<Verdict> {
+  const actions = await readActions({ records: target.records, signal }).catch(mayFail({ fallback: [] }))
+  const isOutdated = actions.some(
+    ({ status, createdAtMs, operations }) =>
+      status === 'done' &&
+      createdAtMs > release.createdAtMs &&
+      operations.some(({ component }) => component === verdict.cause?.component),
+  )
+  if (!isOutdated) return verdict
+  const finish = { kind: 'command', purpose: 'finish the rollback', command: commandOf('rollback') } as const
+  return { ...verdict, notes: undefined, next: release.status === 'rollback-failed' ? [finish] : [] }
 }
 
 /** An automatic rollback may record its result as a further release. That has a list of what it has `kept`, and the same author. */

@@ -14,6 +14,7 @@ function keep(resources: Resource[], applied: Resource[], stores: Record<string,
       ...body,
       data: stores[Object(body).metadata.annotations[storedValuesAnnotation]],
     }),
+    setByOthers: async () => ({}),
     async nameOf(_: string, data: object) {
       stores['merged'] = data
       return 'merged'

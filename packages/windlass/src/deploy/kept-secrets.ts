@@ -19,6 +19,11 @@ interface PresentSecrets {
   readonly signal: AbortSignal
 }
 
+interface RenamedStore {
+  readonly from: string
+  readonly to: string
+}
+
 /** Offers `--keep-secrets` if the plan of a rollback reverts the Secrets of a chart or of manifests. */
 export function keepSecretsAdvice({ operations }: Plan): readonly string[] {
   return operations.some(changesSecretValues)
@@ -55,19 +60,81 @@ export async function withPresentSecrets(
   release: DescribedRelease,
   present: PresentSecrets,
 ): Promise<DescribedRelease> {
-  let text = JSON.stringify({ rendered: release.rendered, description: release.description })
-  for (const old of release.rendered.resources.filter(({ body }) => isSecretObject(body) && !secretNamesOf(body))) {
+  const renamed: RenamedStore[] = []
+  for (const old of adoptedSecrets(release)) {
     const now = present.applied.findLast((one) => one.id === old.id)
-    if (now === undefined || now.digest === old.digest || isSetValuesId(old.id)) continue
-    const names = await adoptedNames(old, now, present)
-    if (names) text = text.replaceAll(names.from, names.to)
+    const names = now && now.digest !== old.digest ? await adoptedNames(old, now, present) : undefined
+    if (names) renamed.push(names)
   }
+  return withStores(release, renamed, present.applied)
+}
+
+/**
+ * Returns an earlier release in which adopted Secrets keep the values that somebody else has set, as in a rotation with kubectl. Those
+ * are in no release, so a rollback would lose them.
+ */
+export async function withValuesOfOthers(
+  release: DescribedRelease & Pick<WantedRelease, 'only'>,
+  { applied, storedValues, signal }: PresentSecrets,
+): Promise<DescribedRelease & Pick<WantedRelease, 'warnings'>> {
+  const renamed: RenamedStore[] = []
+  const warnings: string[] = []
+  let { resources } = release.rendered
+  for (const secret of adoptedSecrets(release).filter(({ component }) => release.only?.includes(component) ?? true)) {
+    const name = nameOf(secret)
+    const { metadata, data = {}, stringData = {} } = await storedValues.filled(objectBody(secret.body), signal)
+    const ofOthers = Object.entries(await storedValues.setByOthers(name, signal))
+    const from = metadata?.annotations?.[storedValuesAnnotation]
+    const inData = ofOthers.filter(([key, value]) => key in data && data[key] !== value)
+    const inText = ofOthers.filter(([key, value]) => key in stringData && !wasWritten({ secret, key, value }, applied))
+    if (from !== undefined && inData.length > 0)
+      renamed.push({ from, to: await storedValues.nameOf(name, { ...data, ...Object.fromEntries(inData) }, signal) })
+    if (inText.length > 0)
+      resources = resources.map((one) => (one === secret ? withoutText(one, new Map(inText)) : one))
+    const keys = [...new Map([...inData, ...inText]).keys()].join(', ')
+    if (keys !== '')
+      warnings.push(
+        `Secret ${name} keeps the values that were set outside Windlass: ${keys}. Put them into your files.`,
+      )
+  }
+  const rendered = resources === release.rendered.resources ? release.rendered : { ...release.rendered, resources }
+  return { ...withStores({ ...release, rendered }, renamed, applied), warnings }
+}
+
+/** Whether a release has this value in `stringData`. Writing that leaves the former manager of the key on record. */
+function wasWritten(
+  { secret, key, value }: { readonly secret: Resource; readonly key: string; readonly value: string },
+  applied: readonly Resource[],
+): boolean {
+  const text = Buffer.from(value, 'base64').toString()
+  return applied.some(({ id, body }) => id === secret.id && objectBody(body).stringData?.[key] === text)
+}
+
+/** Leaves keys out of `stringData`, so that their values stay. */
+function withoutText(secret: Resource, keys: ReadonlyMap<string, unknown>): Resource {
+  const rest = Object.entries(objectBody(secret.body).stringData ?? {}).filter(([key]) => !keys.has(key))
+  const body = { ...objectBody(secret.body), stringData: Object.fromEntries(rest) }
+  return { ...secret, body, digest: digestOf(body) }
+}
+
+function adoptedSecrets({ rendered }: DescribedRelease): readonly Resource[] {
+  return rendered.resources.filter(({ id, body }) => isSecretObject(body) && !secretNamesOf(body) && !isSetValuesId(id))
+}
+
+function withStores(
+  release: DescribedRelease,
+  renamed: readonly RenamedStore[],
+  applied: readonly Resource[],
+): DescribedRelease {
+  const stored = { rendered: release.rendered, description: release.description }
+  if (renamed.length === 0) return stored
+  const text = renamed.reduce((all, { from, to }) => all.replaceAll(from, to), JSON.stringify(stored))
   const { rendered, description }: DescribedRelease = JSON.parse(text)
   const resources = rendered.resources.map((resource, index) => {
     const digest = digestOf(resource.body)
     if (digest === digestOf(release.rendered.resources[index]?.body)) return resource
     // A workload that differed only in its secrets must not restart.
-    const same = present.applied.find(({ id, body }) => id === resource.id && digestOf(body) === digest)
+    const same = applied.find(({ id, body }) => id === resource.id && digestOf(body) === digest)
     return { ...resource, digest: same?.digest ?? digest }
   })
   return { rendered: { ...rendered, resources }, description }

@@ -11,7 +11,7 @@ import { migratedVerdict, readVerdicts } from '@windlass/rollout/verdicts'
 import { parseStack } from '@windlass/stack/stack'
 import { refuseUnknownComponents, withComponents } from '@windlass/stack/with-components'
 import type { OpenedTarget } from '../target/opened-target.ts'
-import { withAdoptedSecretsKept } from './kept-secrets.ts'
+import { withAdoptedSecretsKept, withValuesOfOthers } from './kept-secrets.ts'
 import { renderDescription } from './render-description.ts'
 
 interface ChoiceFlags {
@@ -44,15 +44,24 @@ export async function wantedByRollback(
   destination: Release,
   { target, signal }: { readonly target: OpenedTarget; readonly signal: AbortSignal },
 ): Promise<WantedRelease> {
-  const state = await rollbackState(choice, destination, {
+  const { storedValues } = target
+  // Only in a cluster can other tools scale a service or edit a Secret.
+  const observation = storedValues && (await target.observe({ isQuick: true, signal }))
+  const state = await rollbackState({ ...choice, observation }, destination, {
     render: renderDescription,
     isValid,
     withSecretsOf: (later, earlier) => target.withSecretsOf(later, earlier, signal),
   })
   const { wanted } = state
   const adopted = choice.keepsSecrets ? await withAdoptedSecretsKept(wanted, { ...choice, target }, signal) : undefined
+  const applied = choice.releases.toReversed().flatMap(({ rendered }) => rendered.resources)
+  const edited =
+    storedValues && choice.keepsSecrets !== false
+      ? await withValuesOfOthers({ ...wanted, ...adopted }, { applied, storedValues, signal })
+      : undefined
   const skipped = choice.number === undefined ? skippedReleases(choice, destination) : []
-  return { ...wanted, ...adopted, warnings: [...skipped, ...stayingNotes(state, destination.number, skipped)] }
+  const warnings = [...skipped, ...stayingNotes(state, destination.number, skipped), ...(edited?.warnings ?? [])]
+  return { ...wanted, ...adopted, ...edited, warnings }
 }
 
 function isValid(description: unknown): boolean {

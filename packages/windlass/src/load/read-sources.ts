@@ -27,7 +27,12 @@ interface SourceOptions {
   /** Asks the cluster for which charts are rendered, if there is one. */
   readonly capabilities?: ((signal: AbortSignal) => Promise<Capabilities>) | undefined
   /** The namespace in which the objects will run. Without it, the values of Secrets are left out for good. */
-  readonly cluster?: { readonly [Part in 'existing' | 'storedValues']?: ClusterTarget[Part] } | undefined
+  readonly cluster?:
+    | {
+        readonly existing?: ClusterTarget['existing']
+        readonly storedValues?: Omit<ClusterTarget['storedValues'], 'setByOthers'>
+      }
+    | undefined
   /** The flags that set values of the charts. By default, each keeps the recorded ones. */
   readonly valueFlags?: SetValueFlags | undefined
   /** Whether recorded values of `--set` need `--reuse-values` or `--reset-values`. */

@@ -141,7 +141,9 @@ describe('Grafana', () => {
   it('uses Loki as a data source if there is one', () => {
     const loki = { url: 'http://loki.example.com:3100' }
     expect(labelled({}, 'grafana_datasource')).toEqual([])
-    const files = labelled({ loki }, 'grafana_datasource').flatMap((one) => Object.entries((one as IConfigMap).data ?? {}))
+    const files = labelled({ loki }, 'grafana_datasource').flatMap((one) =>
+      Object.entries((one as IConfigMap).data ?? {}),
+    )
     expect(files).toEqual([[expect.stringMatching(/^loki-\w{12}\.yaml$/), expect.stringContaining(`url: ${loki.url}`)]])
   })
 

@@ -49,6 +49,7 @@ async function heightsOfHold(settings: object): Promise<readonly string[]> {
     },
   }
   const context = {
+    hasOutage: () => false,
     run: { target, plan, before, clock, signal, emit: () => undefined },
     requestsFor: async () => [],
     pending: { whileHeld: (_: unknown, work: () => unknown) => work() },

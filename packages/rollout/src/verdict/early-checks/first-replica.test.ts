@@ -26,6 +26,7 @@ async function stepsOf(kinds: readonly string[], { hasRequests = true, isOnProba
   }
   const plan = { operations: [], rendered: { resources: [api], workloads: [] } }
   const context = {
+    hasOutage: () => false,
     run: { target, plan, before: { resources: [{ ...serving('old'), isOnProbation }] }, signal },
     requestsFor: async () => (hasRequests ? [{}] : []),
     hasOldVersionFailed: () => false,

@@ -38,6 +38,8 @@ export class FirstReplica {
   #paused: Promise<IteratorResult<Moment, void>>
   /** Whether it is a Deployment that keeps its old pods for now. */
   #keepsOldPods = false
+  /** Whether a rollback began during an incident. Later failures of a route may come from this replica itself. */
+  #wasIncident = false
   /** Whether the new version has passed beside the old one, as a test pod or as a replica. */
   hasPassed = false
 
@@ -56,6 +58,7 @@ export class FirstReplica {
 
     // Hold: the old replicas stay, while the plan starts a new one. If nothing needs a hold, the course stays here.
     let turn = yield 'operation'
+    this.#wasIncident = !isDeploy(this.#context.run) && isIncident(this.#context)
     while ((await this.#hold(turn)) === 'starting') turn = yield 'operation'
     const run = { ...this.#context.run, signal: turn.signal }
     const comparison = await this.#comparison(turn)
@@ -190,9 +193,10 @@ export class FirstReplica {
     const run = { ...course.run, signal }
     const test = () => course.pending.whileHeld(workload, () => compareReplicas(run, workload, comparison))
     if (isDeploy(run)) return test()
-    if (postpone) return testEarlierVersion(course, workload, { test, postpone })
+    const wasIncident = this.#wasIncident
+    if (postpone) return testEarlierVersion(course, workload, { test, postpone, wasIncident })
     const result = await test()
-    return result.state === 'failed' ? asFailedRollback(result, isIncident(course)) : result
+    return result.state === 'failed' ? asFailedRollback(result, wasIncident) : result
   }
 
   async #admit(signal: AbortSignal): Promise<void> {

@@ -16,7 +16,7 @@ import { runningVersionWorks } from './version-pair.ts'
 /** A running version that needs longer to answer is not worth the delay of a test. */
 const hurriedMs = 2_000
 
-const hint = `The running version keeps the clients. If the earlier one cannot use the present data, deploy a correction, or add --restore if a backup preceded the migration. To roll back regardless, add ${flagOf('migrated-data')}.`
+const hint = `The running version goes on serving. If the earlier one cannot use the present data, deploy a correction, or add --restore if a backup preceded the migration. To roll back regardless, add ${flagOf('migrated-data')}.`
 
 /** Whether a run is a rollback that a user has typed, on the present data, and without the consent to its errors. */
 export function isTestedRollback({ stage, plan, endsChange, acceptsMigratedData }: VerifiedRun): boolean {
@@ -38,6 +38,8 @@ export async function isWorthTesting(
 }
 
 interface Attempt<Other> extends Pick<OperationTurn, 'postpone'> {
+  /** Whether there was an incident before the earlier version got clients. A test pod gets none. */
+  readonly wasIncident?: boolean
   test(): Promise<FailedResult | Other>
 }
 
@@ -48,15 +50,16 @@ interface Attempt<Other> extends Pick<OperationTurn, 'postpone'> {
 export async function testEarlierVersion<Other extends { readonly state: string }>(
   course: CourseContext,
   workload: Resource,
-  { test, postpone }: Attempt<Other>,
+  attempt: Attempt<Other>,
 ): Promise<FailedResult | Other> {
   const { run, pending } = course
+  const { test, postpone } = attempt
   const hasFailed = (result: FailedResult | Other): result is FailedResult => result.state === 'failed'
   const mayNeedCallees = pending.calleesToReplace(workload).length > 0
   let result = await test()
   if (!hasFailed(result)) return result
 
-  const wasIncident = isIncident(course)
+  const wasIncident = attempt.wasIncident ?? isIncident(course)
   const postponement = postponementOf(run, workload)
   if (mayNeedCallees) {
     await pending.whileWaiting(workload, () => postpone(postponement))
