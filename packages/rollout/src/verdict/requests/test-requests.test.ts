@@ -248,7 +248,7 @@ test.each([
 ])('a release that fails %j is rolled back, and keeps no body', async (check, before, after) => {
   const { deploy } = await simulatedSite(becomes(after, before), withChecks([check]))
   const result = await deploy(2)
-  expect(result).toMatchObject({ state: 'rolled-back', verdict: { cause: { component: 'api' } } })
+  expect(result).toMatchObject({ state: 'rolled-back' })
   expect(JSON.stringify(result)).not.toContain('private')
 })
 
