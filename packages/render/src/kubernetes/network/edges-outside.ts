@@ -55,9 +55,11 @@ export function externalBrokerEdges(
 ): readonly Edge[] {
   const hosts = bootstrap.map((address) => {
     const [, host = '', port = ''] = /^(.*):(\d+)$/.exec(address) ?? []
-    return qualified({ host, port: Number(port) }, namespace)
+    return { host, port: Number(port) }
   })
-  return hostEdges({ from, hosts, title: name, why: `the brokers of ${name}` })
+  // A Service of the namespace may lead to its pods, or to brokers outside.
+  const both = hosts.flatMap((host) => [host, qualified(host, namespace)])
+  return hostEdges({ from, hosts: both, title: name, why: `the brokers of ${name}` })
 }
 
 /** Connections of a detector to nodes and services that are not part of the stack. */

@@ -115,11 +115,11 @@ describe('Kafka', () => {
     ])
   })
 
-  it('with a bare name is called in the namespace of the stack', () => {
+  it('with a bare name is called at any address, and in the namespace of the stack', () => {
     const bootstrap = ['orders-kafka-bootstrap:9092']
     const stack = stackOf({ web: { ...web, needs: ['kafka'] }, kafka: { kind: 'broker', form: 'external', bootstrap } })
-    const edge = edgesOf(stack).find(({ why }) => why === 'the brokers of kafka')
-    expect(edge?.to).toMatchObject({ kind: 'foreign', namespace: namespaceOf(stack) })
+    const callees = edgesOf(stack).flatMap(({ why, to }) => (why === 'the brokers of kafka' ? to : []))
+    expect(callees).toMatchObject([{ kind: 'addresses' }, { kind: 'foreign', namespace: namespaceOf(stack) }])
   })
 
   it('outside the cluster is called at any address, on the ports of its bootstrap addresses', () => {
