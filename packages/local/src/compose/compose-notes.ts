@@ -22,7 +22,8 @@ export function composeNotes(home: Home, directory: string): readonly string[] {
   const [first] = replicas
   if (first === undefined) return ifReadable(() => [...forgottenNotes(home), ...missedVolumeNotes(home)]) ?? []
   const foreign = ifReadable(() => foreignContainers(home, first.runtime)) ?? []
-  return replicas.flatMap(({ name, dataDirectory, runtime, compose }) => {
+  const unblocked: string[] = []
+  const notes = replicas.flatMap(({ name, dataDirectory, runtime, compose }) => {
     const original = originalHomeOf(dataDirectory)
     if (original !== undefined) return [`${name} belongs to ${original}, of which this state directory is a copy.`]
     const copies = foreign.filter((found) => isCopyOf(found, compose, Number.POSITIVE_INFINITY))
@@ -30,21 +31,21 @@ export function composeNotes(home: Home, directory: string): readonly string[] {
     const running = copies.filter(
       (found) => !hasEnded(found) && !(found.Name === compose.name && isStoppedOutside(home, name)),
     )
-    const startable = copies.filter(
-      (found) => compose.kind !== 'job' && isRetired(found) && !isStartBlocked(runtime, found),
-    )
+    if (compose.kind !== 'job' && copies.some((found) => isRetired(found) && !isStartBlocked(runtime, found)))
+      unblocked.push(name)
     const files = overlaysOf(dataDirectory, compose.content).map(({ original }) => relative(directory, original))
     return [
       ...running.map(({ Name }) => `Compose runs a second instance of ${name}, the container ${Name}: stop it.`),
-      ...startable.map(
-        ({ Name }) =>
-          `\`compose start\` would run a second instance of ${name}, because the start of ${Name} is not blocked. Use \`windlass start\`.`,
-      ),
       ...(files.length > 0
         ? [`${name} uses its release's stored copy of ${files.join(', ')}; your files are unchanged.`]
         : []),
     ]
   })
+  if (unblocked.length === 0) return notes
+  return [
+    ...notes,
+    `\`compose start\` would run a second instance of ${unblocked.join(', ')}, because nothing blocks the kept containers. Use \`windlass start\`.`,
+  ]
 }
 
 /** The containers that compose runs for the services of a release, also those of `compose run`. */
