@@ -64,6 +64,8 @@ export class SimulatedCluster {
   readonly startingBeside = new Map<string, readonly string[]>()
   /** The names of all test pods that were started, in order. */
   readonly started: string[] = []
+  /** The test pods whose end was not awaited. */
+  readonly urgentRemovals: string[] = []
   /** The components whose rollouts were held, in order. */
   readonly holds: string[] = []
   readonly events: RolloutEvent[] = []
@@ -236,7 +238,8 @@ export class SimulatedCluster {
         await step(signal)
         return { state: 'started', name }
       },
-      remove: async ({ name, signal }) => {
+      remove: async ({ name, isUrgent, signal }) => {
+        if (isUrgent) this.urgentRemovals.push(name)
         await step(signal)
         this.#pods = this.#pods.filter((pod) => pod.name !== name)
         await step(signal)

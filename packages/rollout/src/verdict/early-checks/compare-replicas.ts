@@ -23,6 +23,8 @@ export interface Comparison {
   readonly awaitsOthers: () => boolean
   /** Collects the errors that clients get too. */
   readonly errors?: FirstPodErrors
+  /** Whether clients reach only the old version until the new one is applied. */
+  readonly isTestPod?: boolean
 }
 
 export interface Regression {
@@ -43,7 +45,7 @@ export type ComparisonResult = FailedResult | { readonly state: 'passed' | 'unde
 export async function compareReplicas(
   run: VerifiedRun,
   workload: Resource,
-  { tests, findPair, awaitsOthers, errors }: Comparison,
+  { tests, findPair, awaitsOthers, errors, isTestPod }: Comparison,
 ): Promise<ComparisonResult> {
   const { clock, signal, emit } = run
   const { component } = workload
@@ -59,8 +61,9 @@ export async function compareReplicas(
       continue
     }
     const { worst, passed } = await compareOnce(tests, pair)
-    // Only a release that may fail needs to know whether it could be rolled back.
-    const outdated = passed.length < tests.length ? await findOutdatedRequest(run, passed, pair) : undefined
+    // A release that may fail needs to know whether it could be rolled back, and a test pod whether its successor is urgent.
+    const outdated =
+      isTestPod || passed.length < tests.length ? await findOutdatedRequest(run, passed, pair) : undefined
     if (outdated) run.facts?.outdated.set(component, outdated.name)
     if (worst === undefined || outdated) return { state: 'passed' }
 

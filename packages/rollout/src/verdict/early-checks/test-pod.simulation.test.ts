@@ -26,6 +26,18 @@ test('a good version is tested in one pod, and then applied without a hold', asy
   const cluster = await startApi(works)
   expect(await cluster.deploy(2)).toMatchObject(verified)
   expect(cluster).toMatchObject({ started: ['api-test-0'], applies: ['api 2'], holds: [], testPods: [] })
+  expect(cluster.urgentRemovals).toEqual([])
+})
+
+test('if the test pod breaks the old version, its successor does not wait for its end', async () => {
+  let isMigrated = false
+  const statusOf = ({ version }: ServiceCall) => {
+    isMigrated ||= version === 2
+    return version === 1 && isMigrated ? 500 : 200
+  }
+  const cluster = await startApi(statusOf, { checks: [{ get: '/' }] })
+  expect(await cluster.deploy(2)).toMatchObject({ state: 'deployed' })
+  expect(cluster).toMatchObject({ applies: ['api 2'], urgentRemovals: ['api-test-0'] })
 })
 
 test('a version that answers 500 is never applied, and the log of its test pod is the evidence', async () => {

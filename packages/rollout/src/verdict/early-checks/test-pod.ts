@@ -152,7 +152,7 @@ async function compare(context: TestPodContext, name: string): Promise<TestPodRe
     const next = newVersion(run, testPod, 'test pod')
     return { old, next, hasStarted: true, hasClients: false, nextStep: 'the release fails' }
   }
-  const comparison = { tests, findPair, awaitsOthers: () => pending.mayAwaitOtherUpdate(deployment) }
+  const comparison = { tests, findPair, awaitsOthers: () => pending.mayAwaitOtherUpdate(deployment), isTestPod: true }
   const result = await pending.whileHeld(deployment, () => compareReplicas(run, deployment, comparison))
   if (result.state === 'failed') return { ...result, pod: name }
   if (result.state === 'passed') return { state: 'passed' }
