@@ -1,5 +1,6 @@
 import type { ObservedChain } from '@windlass/facts/ask-chains'
 import { networkHeightOf } from '@windlass/facts/node-phase'
+import { awaitsKeyCheck } from '@windlass/target/condition'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import { findForeignVote } from '../../gates/own-votes.ts'
@@ -18,8 +19,9 @@ export async function askForeignVoteFindings(
     const bestHeight = Math.max(...chains.map((chain) => networkHeightOf(chain.facts)))
     const following = facts.nodes.filter((node) => node.state === 'answers' && node.status.height + 1 >= bestHeight)
     const { replicas = [] } = observation.resources.find(({ id }) => id === resource) ?? {}
+    // The guard of a key that waits after a power cut tells past votes from present ones, and stops it if necessary.
     return replicas
-      .filter(({ name }) => !following.some((node) => node.name === name))
+      .filter((replica) => !awaitsKeyCheck(replica) && !following.some(({ name }) => name === replica.name))
       .map(async ({ name: replica }): Promise<readonly Finding[]> => {
         const vote = await findForeignVote(context, { rendered, observation, spec, replica })
         if (vote?.state !== 'yes') return []

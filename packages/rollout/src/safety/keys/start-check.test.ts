@@ -1,3 +1,4 @@
+import { withCondition } from '@windlass/target/observation'
 import { describe, expect, test } from 'vitest'
 import { blockMs, requestsWithValidators, SimulatedCosmos } from '../../../testing/simulated-cosmos.ts'
 import { healthOf } from '../../findings/health.ts'
@@ -180,6 +181,25 @@ test('a stop keeps its time across down, so the votes of a spare before up count
   chain.halt()
   await chain.up(custom)
   expect(JSON.stringify(await healthOf(chain.changeContext))).toContain('votes elsewhere')
+})
+
+test('health leaves the votes of a key that waits after a power cut to its guard', async () => {
+  const chain = await running()
+  chain.crash()
+  chain.setSpare(true)
+  await passBlocks(chain, 5)
+  const { target } = chain.simulation
+  const observe = target.observe.bind(target)
+  const readiness = withCondition({ state: 'progressing', reason: 'KeyCheck', detail: '', sinceMs: 0 })
+  target.observe = async (options) => {
+    const observation = await observe(options)
+    const resources = observation.resources.map((one) => ({
+      ...one,
+      replicas: one.replicas.map((replica) => ({ ...replica, readiness })),
+    }))
+    return { ...observation, resources }
+  }
+  expect(JSON.stringify(await healthOf(chain.changeContext))).not.toContain('votes elsewhere')
 })
 
 test('health notes a stop that another tool has ended', async () => {
