@@ -55,6 +55,7 @@ test.each([
 
   const { stderr } = await place.ends(0, 'rollback', '1', ...flags)
   expect(stderr).toContain('Secret logins keeps the values that were set outside Windlass: API_KEY.')
+  expect(stderr).not.toMatch(/reverts secrets|gets the values/)
   expect(await state()).toEqual(['one', 'rotated'])
   await place.ends(0, 'rollback', '2', ...flags)
   expect(await state()).toEqual(['two', 'rotated'])

@@ -1,7 +1,7 @@
 import { digestOf } from '@windlass/target/canonical-json'
 import { type Resource, storedValuesAnnotation } from '@windlass/target/resource'
 import { expect, test } from 'vitest'
-import { withPresentSecrets } from './kept-secrets.ts'
+import { keptInUndo, withPresentSecrets } from './kept-secrets.ts'
 
 function resourceOf(kind: string, name: string, fields: { annotations?: object; spec?: object }): Resource {
   const body = { kind, metadata: { name, annotations: fields.annotations ?? {} }, spec: fields.spec ?? {} }
@@ -33,4 +33,21 @@ test('an adopted Secret keeps its present values, and gets removed keys back', a
   const { body } = adopted('merged')
   expect(rendered.resources).toMatchObject([{ body, digest: digestOf(body) }])
   expect(description).toEqual([body])
+})
+
+test('the undo of a rollback gets the running Secret with the value that kubectl has set, under its digest', async () => {
+  const running = adopted('second')
+  const stored: object[] = []
+  const storedValues = {
+    filled: async <Body>(body: Body) => ({ ...body, data: { password: 'old', user: 'app' } }),
+    setByOthers: async () => ({ password: 'rotated' }),
+    async nameOf(_: string, data: object) {
+      stored.push(data)
+      return 'merged'
+    },
+  }
+  const release = { rendered: { resources: [running], workloads: [] }, description: {} }
+  const kept = await keptInUndo(release, { applied: [], storedValues, signal: new AbortController().signal })
+  expect(kept).toMatchObject([{ body: adopted('merged').body, digest: running.digest }])
+  expect(stored).toEqual([{ password: 'rotated', user: 'app' }])
 })

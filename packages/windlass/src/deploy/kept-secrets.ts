@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Plan } from '@windlass/rollout/plan'
 import type { WantedRelease } from '@windlass/rollout/release-context'
-import { changesSecretValues } from '@windlass/rollout/reverted-secrets'
+import { changesSecretKeys } from '@windlass/rollout/reverted-secrets'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import { isOfCompose, isSecretObject, secretNamesOf } from '@windlass/target/object-traits'
@@ -26,7 +26,7 @@ interface RenamedStore {
 
 /** Offers `--keep-secrets` if the plan of a rollback reverts the Secrets of a chart or of manifests. */
 export function keepSecretsAdvice({ operations }: Plan): readonly string[] {
-  return operations.some(changesSecretValues)
+  return operations.some(changesSecretKeys)
     ? ['This rollback reverts secrets. With --keep-secrets, keys that still exist keep their present values.']
     : []
 }
@@ -99,6 +99,15 @@ export async function withValuesOfOthers(
   }
   const rendered = resources === release.rendered.resources ? release.rendered : { ...release.rendered, resources }
   return { ...withStores({ ...release, rendered }, renamed, applied), warnings }
+}
+
+/** Returns the Secrets of the running release with the values of others, and with their digests, for the undo of a failed rollback. */
+export async function keptInUndo(running: DescribedRelease, present: PresentSecrets): Promise<readonly Resource[]> {
+  const { resources } = (await withValuesOfOthers(running, present)).rendered
+  return adoptedSecrets(running).flatMap((secret) => {
+    const kept = resources.find(({ id, digest }) => id === secret.id && digest !== secret.digest)
+    return kept ? { ...kept, digest: secret.digest } : []
+  })
 }
 
 /** Whether a release has this value in `stringData`. Writing that leaves the former manager of the key on record. */

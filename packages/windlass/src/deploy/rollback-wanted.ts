@@ -1,7 +1,7 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { mayFail } from '@windlass/errors/may-fail'
 import { componentNames } from '@windlass/rollout/component-state'
-import { readHistory } from '@windlass/rollout/history'
+import { currentRelease, readHistory } from '@windlass/rollout/history'
 import { presentRelease, readPresentRelease } from '@windlass/rollout/present-release'
 import type { Release } from '@windlass/rollout/release'
 import type { WantedRelease } from '@windlass/rollout/release-context'
@@ -11,7 +11,7 @@ import { migratedVerdict, readVerdicts } from '@windlass/rollout/verdicts'
 import { parseStack } from '@windlass/stack/stack'
 import { refuseUnknownComponents, withComponents } from '@windlass/stack/with-components'
 import type { OpenedTarget } from '../target/opened-target.ts'
-import { withAdoptedSecretsKept, withValuesOfOthers } from './kept-secrets.ts'
+import { keptInUndo, withAdoptedSecretsKept, withValuesOfOthers } from './kept-secrets.ts'
 import { renderDescription } from './render-description.ts'
 
 interface ChoiceFlags {
@@ -55,13 +55,13 @@ export async function wantedByRollback(
   const { wanted } = state
   const adopted = choice.keepsSecrets ? await withAdoptedSecretsKept(wanted, { ...choice, target }, signal) : undefined
   const applied = choice.releases.toReversed().flatMap(({ rendered }) => rendered.resources)
-  const edited =
-    storedValues && choice.keepsSecrets !== false
-      ? await withValuesOfOthers({ ...wanted, ...adopted }, { applied, storedValues, signal })
-      : undefined
+  const secrets = storedValues && choice.keepsSecrets !== false ? { applied, storedValues, signal } : undefined
+  const edited = secrets && (await withValuesOfOthers({ ...wanted, ...adopted }, secrets))
+  const running = currentRelease(choice.releases)
+  const inUndo = secrets && running && (await keptInUndo(running, secrets))
   const skipped = choice.number === undefined ? skippedReleases(choice, destination) : []
   const warnings = [...skipped, ...stayingNotes(state, destination.number, skipped), ...(edited?.warnings ?? [])]
-  return { ...wanted, ...adopted, ...edited, warnings }
+  return { ...wanted, ...adopted, ...edited, warnings, keptInUndo: inUndo }
 }
 
 function isValid(description: unknown): boolean {

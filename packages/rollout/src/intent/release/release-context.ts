@@ -1,7 +1,7 @@
 import type { NodeFiles } from '@windlass/data/data-task'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import type { Observation } from '@windlass/target/observation'
-import type { Rendered } from '@windlass/target/resource'
+import type { Rendered, Resource } from '@windlass/target/resource'
 import type { Changed } from '../../change/change.ts'
 import type { ChangeContext, HeldChangeContext } from '../../change/change-context.ts'
 import type { ChangeHeading } from '../../change/hold-locks.ts'
@@ -27,7 +27,7 @@ export interface LockedContext extends HeldChangeContext {
 }
 
 /** One release from its first change to its end. */
-export interface ReleaseRun extends LockedContext {
+export interface ReleaseRun extends LockedContext, Pick<WantedRelease, 'keptInUndo'> {
   /** Absolute path of the stack file that is deployed. */
   readonly file: string | undefined
   readonly release: Release
@@ -184,6 +184,8 @@ export interface WantedRelease {
   readonly intent: ReleasePurpose
   /** Warnings found before planning; they become part of the plan. */
   readonly warnings?: readonly string[]
+  /** If the release is undone, these stand for the resources with their id and digest: Secrets with the values that others have set. */
+  readonly keptInUndo?: readonly Resource[] | undefined
 }
 
 /** The files of the nodes of a component, and whether anything says where their keys are; `undefined` if it is no chain. */

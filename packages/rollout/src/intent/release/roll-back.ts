@@ -209,8 +209,22 @@ async function restorableNow(run: FailedRun, fallback: Release): Promise<Restora
   const observation = await target.observe({ signal: locked.signal })
   const chains = () => observeChains({ ...locked, rendered: release.rendered, observation })
   const releases = [...unfinished.toReversed(), release]
-  const restorable = await restorableRelease({ current: fallback, releases, observation, chains, events })
+  const restorable = await restorableRelease({
+    current: withKeptValues(run, fallback),
+    releases,
+    observation,
+    chains,
+    events,
+  })
   return withKeptPrograms(run, restorable, observation)
+}
+
+function withKeptValues({ keptInUndo = [] }: FailedRun, fallback: Release): Release {
+  if (keptInUndo.length === 0) return fallback
+  const resources = fallback.rendered.resources.map(
+    (one) => keptInUndo.find(({ id, digest }) => id === one.id && digest === one.digest) ?? one,
+  )
+  return { ...fallback, rendered: { ...fallback.rendered, resources } }
 }
 
 /** Records the resulting state as the last good release, because later releases are compared with it. */

@@ -88,6 +88,7 @@ export async function recordRelease(
     journal: new Journal({ ...locked, release: release.number }),
     migrations: new Migrations(release, good, before),
     removals: lastRemovals(plan, before),
+    keptInUndo: wanted.keptInUndo,
     timeoutMs: options.timeoutMs,
     isFirst: recovered !== undefined || expectedRelease(releases) === undefined,
   }

@@ -85,7 +85,10 @@ export function planRelease(options: PlanReleaseOptions): Plan {
     keptStops: context.keptStops.length > 0 ? context.keptStops : undefined,
     resuming: resuming.length > 0 ? resuming : undefined,
     halted: halted.size === 0 || context.consents.has('consensus-risk') ? undefined : halted,
-    warnings: [...context.warnings, ...(revertsTo !== undefined ? revertedKeyWarnings(planned, revertsTo) : [])],
+    warnings: [
+      ...context.warnings,
+      ...(revertsTo !== undefined ? revertedKeyWarnings(planned, revertsTo, context.differences) : []),
+    ],
     keptFields: observation.keptFields,
     obstacles: context.obstacles,
     failedBefore: context.failedBefore,

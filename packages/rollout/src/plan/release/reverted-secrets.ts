@@ -27,14 +27,25 @@ export function returningSecretWarnings(
 }
 
 /** Whether an operation changes the values of an adopted Secret, which keeps its name. */
-export function changesSecretValues(operation: AnyOperation): boolean {
+function changesSecretValues(operation: AnyOperation): boolean {
   const { resource } = operation
   return isKind(resource, 'Secret') && !isSetValuesId(resource) && changesValues(operation)
 }
 
+/** Whether the target has found keys of an adopted Secret whose values an operation changes. */
+export function changesSecretKeys(operation: AnyOperation): boolean {
+  return changesSecretValues(operation) && changedKeys(operation) !== undefined
+}
+
 /** Names the keys of adopted Secrets that the operations of a rollback to `release` revert. */
-export function revertedKeyWarnings(operations: readonly AnyOperation[], release: number): readonly string[] {
-  return operations.filter(changesSecretValues).map((one) => {
+export function revertedKeyWarnings(
+  operations: readonly AnyOperation[],
+  release: number,
+  compared?: ReadonlyMap<string, unknown>,
+): readonly string[] {
+  return operations.filter(changesSecretValues).flatMap((one) => {
+    // Only the place where its values are stored may differ.
+    if (changedKeys(one) === undefined && compared?.has(one.resource)) return []
     const keys = changedKeys(one)?.join(', ') ?? 'all of them'
     return `Secret ${nameInId(one.resource)} gets the values of release ${release} again: ${keys}. ${newerValuesNote}`
   })
