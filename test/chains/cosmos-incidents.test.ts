@@ -43,8 +43,8 @@ test('a patch that leads the only sentry off the chain ends with the resync that
   await place.done([...lastCommandIn(stdout), '--yes'])
   await expect.poll(() => network.hasVoteOf('validator-0')).toBe(true)
   const status = (await place.run(['status'])).stdout
-  expect(status).toContain('to finish the rollback: windlass rollback')
-  expect(status).not.toMatch(/windlass resync .*--from|is not voting/)
+  expect(status).toMatch(/to finish the rollback: windlass .*rollback/)
+  expect(status).not.toMatch(/resync .*--from|is not voting/)
 })
 
 test('a patch for a halted network ends with the consent, with which no gate waits for blocks', async (context) => {
