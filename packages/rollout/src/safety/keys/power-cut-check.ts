@@ -119,13 +119,15 @@ function voterQueryOf(
   return query.keys.length > 0 && hasVoted(query, recorded[replica]) && !isBeforeGenesis ? query : undefined
 }
 
-/** Names the sentries of the release that a command has stopped or removed, or has yet to start. */
+/** Names the sentries that a command has removed or has yet to start, and the stopped ones that the signer needs. */
 function absentSentries(signer: GuardedSigner): readonly string[] {
   const { rendered, observation } = signer
-  const isPresent = (resource: string) =>
-    observation.resources.some(({ id, replicas }) => id === resource && replicas.length > 0)
+  const isAbsent = (resource: string) => {
+    const { replicas = [], stopped = [] } = observation.resources.find(({ id }) => id === resource) ?? {}
+    return replicas.length === 0 && (stopped.length === 0 || needsOf(signer, signer.resource).has(resource))
+  }
   return sentryChains(rendered.workloads)
-    .filter(({ resource, spec, replicas }) => !spec.external && replicas > 0 && !isPresent(resource))
+    .filter(({ resource, spec, replicas }) => !spec.external && replicas > 0 && isAbsent(resource))
     .filter(({ resource }) => !waitsFor(signer, resource))
     .map(({ component }) => component)
 }
