@@ -116,7 +116,7 @@ function inForce(
   return { release, name: nameAt(release) ?? name }
 }
 
-/** Returns the replicas of a stateless service that somebody has scaled up outside Windlass, as with `kubectl scale`. */
+/** Returns the replicas of a stateless service that was scaled up outside Windlass, as with `kubectl scale`. */
 function replicasByHand({ releases, observation }: RollbackChoice, name: string): number | undefined {
   const present = observation && presentRelease(releases, observation)
   const { kind, replicas = 0, autoscaling } = storedStack(present?.description).components[name] ?? {}

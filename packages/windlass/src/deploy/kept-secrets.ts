@@ -70,7 +70,7 @@ export async function withPresentSecrets(
 }
 
 /**
- * Returns an earlier release in which adopted Secrets keep the values that somebody else has set, as in a rotation with kubectl. Those
+ * Returns an earlier release in which adopted Secrets keep the values that another tool has set, as in a rotation with kubectl. Those
  * are in no release, so a rollback would lose them.
  */
 export async function withValuesOfOthers(

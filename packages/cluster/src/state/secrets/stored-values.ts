@@ -49,7 +49,7 @@ export class StoredValues {
     return data ? { ...body, data } : body
   }
 
-  /** The values in a Secret of the cluster that somebody else has set, as with `kubectl patch`. No release may have them. */
+  /** The values in a Secret of the cluster that another tool has set, as with `kubectl patch`. No release may have them. */
   async setByOthers(secret: string, signal: AbortSignal): Promise<EncodedData> {
     const live = (await secretsApi(this.#scope).get(secret, signal, 'application/json')) as Live<ISecret> | undefined
     const others = live?.metadata.managedFields?.filter(({ manager = '' }) => !manager.startsWith(fieldManager)) ?? []
