@@ -38,14 +38,14 @@ export class Place implements AsyncDisposable {
   readonly #disposed = new AbortController()
   readonly #surroundings: Surroundings
 
-  /** The surroundings apply to all commands of the place. */
-  static async make(surroundings: Surroundings = {}): Promise<Place> {
-    return new Place(await freePortRange(portCount), surroundings)
+  /** The surroundings apply to all commands of the place. Its directory is created in `parent`. */
+  static async make(surroundings: Surroundings = {}, parent = tmpdir()): Promise<Place> {
+    return new Place(await freePortRange(portCount), surroundings, parent)
   }
 
-  private constructor(firstPort: number, surroundings: Surroundings) {
+  private constructor(firstPort: number, surroundings: Surroundings, parent: string) {
     this.#surroundings = surroundings
-    this.directory = realpathSync(mkdtempSync(join(tmpdir(), 'windlass-command-')))
+    this.directory = realpathSync(mkdtempSync(join(parent, 'windlass-command-')))
     this.home = join(this.directory, 'home')
     this.#firstPort = firstPort
     this.ports = {
