@@ -7,11 +7,15 @@ const recentMs = 60_000
 /** Follows one CometBFT node to the present. After a block sync, a node reports that it is in sync even if it is far behind. */
 export class CatchUp {
   readonly #clock: Clock
+  readonly #blockMs: number
   /** The last time at which the node was known to be behind. */
   #behindAtMs: number
+  /** The age of its newest block at that time. */
+  #behindByMs: number | undefined
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, { blockTimeSeconds }: ChainGateSpec) {
     this.#clock = clock
+    this.#blockMs = blockTimeSeconds * 1_000
     this.#behindAtMs = clock.nowMs()
   }
 
@@ -19,8 +23,13 @@ export class CatchUp {
   isComplete({ timeSeconds }: Head, isSyncing: boolean | undefined): boolean {
     const nowMs = this.#clock.nowMs()
     const blockAtMs = timeSeconds === undefined ? nowMs : timeSeconds * 1_000
-    if (isSyncing === false && nowMs - blockAtMs < recentMs) return blockAtMs >= this.#behindAtMs
+    const ageMs = nowMs - blockAtMs
+    this.#behindByMs ??= ageMs
+    // Only a node that is behind can add blocks faster than the chain makes them.
+    const isGaining = ageMs < this.#behindByMs - this.#blockMs
+    if (isSyncing === false && ageMs < recentMs && !isGaining) return blockAtMs >= this.#behindAtMs
     this.#behindAtMs = nowMs
+    this.#behindByMs = ageMs
     return false
   }
 }

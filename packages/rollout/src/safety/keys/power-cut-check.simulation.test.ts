@@ -188,6 +188,13 @@ test('a reference does not clear a key whose sentry is cut off', async () => {
   expect(answer).toEqual({ state: 'unwitnessed', reason: expect.stringContaining('would vote at old heights') })
 })
 
+test('a sentry that claims to be in sync does not clear a key while it gains on the chain', async () => {
+  const sentry = { ...prompt, blocksPerSecond: 1.5, claimsSync: true }
+  const cut = await cutPower({ ...plain, downMs: 60_000, reference: undefined, sentry })
+  expect((await boot(cut)).answer).toEqual({ state: 'no' })
+  expect(cut.chain.viewOfSentry?.()?.height).toBeGreaterThanOrEqual(cut.chain.height - 1)
+})
+
 test.each(['stopped', 'removed'])('a key keeps waiting while its only witness is %s', async (how) => {
   const cut = await cutPower({ ...plain, hasSpare: true, reference: undefined })
   const { target } = cut.chain.simulation

@@ -88,7 +88,7 @@ async function watchUntilFirstVote(
   const { target, clock, signal } = context
   const { spec, component } = search
   const startedAtMs = clock.nowMs()
-  const catchUp = new CatchUp(clock)
+  const catchUp = new CatchUp(clock, spec)
   let inSyncFromHeight: number | undefined
   while (true) {
     const ageMs = clock.nowMs() - startedAtMs

@@ -58,12 +58,12 @@ export class WitnessProgress {
     const stallMs = Math.max(longestCheckMs, ...all.map(({ spec }) => stalledBlocks * spec.blockTimeSeconds * 1_000))
     const isLately = (atMs: number | undefined) => atMs !== undefined && this.#clock.nowMs() - atMs < stallMs
     const namesOf = (matches: (track: Track) => boolean) =>
-      witnesses.map(({ name }) => name).filter((name) => matches(this.#trackOf(name)))
+      witnesses.filter((witness) => matches(this.#trackOf(witness))).map(({ name }) => name)
     const advancing = namesOf(({ advancedAtMs }) => isLately(advancedAtMs))
     return {
       witnesses,
       upToDate: all.filter(
-        ({ name }, index) => states[index] === 'caught-up' && isLately(this.#trackOf(name).grownAtMs),
+        (witness, index) => states[index] === 'caught-up' && isLately(this.#trackOf(witness).grownAtMs),
       ),
       advancing,
       isStalled: advancing.length === 0 && !isLately(this.#startedAtMs),
@@ -73,7 +73,7 @@ export class WitnessProgress {
 
   async #ask(witness: Witness, { observation, networks }: Circumstances) {
     const { name, reference } = witness
-    const track = this.#trackOf(name)
+    const track = this.#trackOf(witness)
     const [head, isSyncing] = await Promise.all([sourceOf(witness.spec).head(witness), askIsSyncing(witness)])
     const nowMs = this.#clock.nowMs()
     if (head.state === 'silent') {
@@ -113,8 +113,8 @@ export class WitnessProgress {
       track.connectedSinceMs = connected.includes(name) ? (track.connectedSinceMs ?? this.#clock.nowMs()) : undefined
   }
 
-  #trackOf(name: string): Track {
-    const track = this.#tracks.get(name) ?? { catchUp: new CatchUp(this.#clock) }
+  #trackOf({ name, spec }: Witness): Track {
+    const track = this.#tracks.get(name) ?? { catchUp: new CatchUp(this.#clock, spec) }
     this.#tracks.set(name, track)
     return track
   }
