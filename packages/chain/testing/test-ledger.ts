@@ -138,7 +138,12 @@ export function transfer(
 /** Signs a contract call of the first development account, or the creation of a contract if `to` is missing. */
 export function contractCall(
   { common }: Pick<Ledger, 'common'>,
-  fields: { readonly nonce: bigint; readonly to?: Address; readonly data?: Uint8Array | `0x${string}` },
+  fields: {
+    readonly nonce: bigint
+    readonly to?: Address
+    readonly data?: Uint8Array | `0x${string}`
+    readonly gasLimit?: bigint
+  },
 ): TypedTransaction {
   return createFeeMarket1559Tx(
     { chainId: common.chainId(), gasLimit: 200_000n, maxFeePerGas: 10n ** 10n, ...fields },

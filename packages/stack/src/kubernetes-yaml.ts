@@ -1,4 +1,5 @@
 import { type Document, LineCounter, parseAllDocuments, visit } from 'yaml'
+import { aliasProblem, expandAliases } from './yaml-aliases.ts'
 
 /**
  * The value that kubectl parses from a plain scalar whose YAML 1.2 value is `value`. kubectl reads YAML 1.1, in which
@@ -46,6 +47,9 @@ export function locatedKubernetesYaml(text: string): {
       const reason = 'a value begins with * and names no anchor; put it in quotes'
       return { documents: [], error: { reason, line: lineCounter.linePos(aliasAt).line } }
     }
+    const ofAlias = aliasProblem(document)
+    if (ofAlias !== undefined)
+      return { documents: [], error: { reason: ofAlias.reason, line: lineCounter.linePos(ofAlias.offset).line } }
     const value = contentOf(document)
     if (value !== null) documents.push({ value, line })
   }
@@ -70,5 +74,5 @@ function contentOf(document: Document): unknown {
       if (type === 'PLAIN' && source !== undefined) scalar.value = kubernetesScalar(source, value)
     },
   })
-  return document.toJS()
+  return expandAliases(document)
 }

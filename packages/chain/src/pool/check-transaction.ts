@@ -4,8 +4,8 @@ import type { Account, Address } from '@ethereumjs/util'
 import type { Ledger } from '../ledger/ledger.ts'
 import { feeOffer } from './fees.ts'
 
-/** Maximum distance of a nonce from that of the account, so that one sender cannot fill the pool. */
-const maxNonceGap = 1024n
+/** Maximum distance of a nonce from the first missing one, which limits the transactions that no block can include. */
+export const maxNonceGap = 1024n
 export const maxTransactionBytes = 131_072
 
 /** Minimum base fee: an empty block lowers it by an eighth, rounded down, so it never falls below 7 wei. */
@@ -50,15 +50,17 @@ export interface SenderState {
   readonly isContract: boolean
   /** Maximum cost of its other pending transactions. */
   readonly pendingCostWei: bigint
+  /** Its first nonce without a mined or pending transaction. */
+  readonly nextNonce: bigint
 }
 
 /** Returns the reason why a transaction is invalid in the state of its sender; `undefined` if it is valid. */
 export function checkSender(transaction: TypedTransaction, costWei: bigint, sender: SenderState): string | undefined {
-  const { account, address, isContract, pendingCostWei } = sender
+  const { account, address, isContract, pendingCostWei, nextNonce } = sender
   if (transaction.nonce < account.nonce)
     return `nonce too low: next nonce ${account.nonce}, tx nonce ${transaction.nonce}`
-  if (transaction.nonce > account.nonce + maxNonceGap)
-    return `nonce too high: next nonce ${account.nonce}, tx nonce ${transaction.nonce}`
+  if (transaction.nonce > nextNonce + maxNonceGap)
+    return `nonce too high: next nonce ${nextNonce}, tx nonce ${transaction.nonce}`
   if (isContract) return `sender not an eoa: address ${address}`
   if (account.balance < costWei)
     return `insufficient funds for gas * price + value: balance ${account.balance}, tx cost ${costWei}, overshot ${costWei - account.balance}`

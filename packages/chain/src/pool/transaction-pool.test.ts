@@ -196,6 +196,16 @@ test('limits the total size of all transactions and of those of one sender', asy
   expect(bytes).toBeLessThanOrEqual(1_000)
 })
 
+test('one sender may fill a quarter of the pool with consecutive nonces, and can close a gap at that limit', async () => {
+  await using large = new TransactionPool({ ledger, maxTransactions: 4_200 })
+  const offer = (nonce: bigint) => large.add(send({ from: 0, nonce }))
+  expect(await offer(1_025n)).toEqual({ state: 'refused', reason: 'nonce too high: next nonce 0, tx nonce 1025' })
+  for (let nonce = 0n; nonce < 1_050n; nonce++) if (nonce !== 1_040n) await offer(nonce)
+  expect(await offer(1_050n)).toEqual({ state: 'refused', reason: 'account limit exceeded' })
+  expect(await offer(1_040n)).toEqual({ state: 'added' })
+  expect(large.size).toBe(1_050)
+})
+
 test('a transaction after a missing nonce expires, an executable one does not', async () => {
   let nowMs = 0
   await using limited = new TransactionPool({

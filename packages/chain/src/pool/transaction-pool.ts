@@ -7,7 +7,7 @@ import { underRules } from '../ledger/encoding/transaction-encoding.ts'
 import type { HeadChange, Ledger } from '../ledger/ledger.ts'
 import { WorkQueue } from '../ledger/work-queue.ts'
 import { Turn } from '../turn-time.ts'
-import { checkSender, checkStateless } from './check-transaction.ts'
+import { checkSender, checkStateless, maxNonceGap } from './check-transaction.ts'
 import { feeOffer, maxCostWei, outbids } from './fees.ts'
 import { Omissions } from './omissions.ts'
 import { selectTransactions } from './select-transactions.ts'
@@ -18,7 +18,7 @@ import { type PoolEntry, SenderQueue } from './sender-queue.ts'
  */
 const evictedFraction = 0.01
 const defaultMaxBytes = 64 * 2 ** 20
-/** Fraction of the maximum pool size that one sender may use. */
+/** Fraction of the pool's bytes, and of its transactions, that one sender may use. */
 const senderFraction = 0.25
 const defaultLifetimeMs = 3 * 3_600_000
 /** Fraction of its lifetime in which a transaction after a missing nonce is announced again. */
@@ -183,14 +183,18 @@ export class TransactionPool implements AsyncDisposable {
     const queue = this.#queues.get(entry.sender)
     const isContract = account.isContract() && !bytesToHex(state.code(address.bytes)).startsWith(delegationPrefix)
     const pendingCostWei = queue?.costWithoutWei(transaction.nonce) ?? 0n
-    const broken = checkSender(transaction, entry.costWei, { address, account, isContract, pendingCostWei })
+    const nextNonce = queue?.nextNonce ?? account.nonce
+    const broken = checkSender(transaction, entry.costWei, { address, account, isContract, pendingCostWei, nextNonce })
     if (broken !== undefined) return { state: 'refused', reason: broken }
     const replaced = queue?.at(transaction.nonce)
     if (replaced && !outbids(entry.offer, replaced.offer))
       return { state: 'refused', reason: 'replacement transaction underpriced' }
     const senderBytes = (queue?.sizeBytes ?? 0) - (replaced?.sizeBytes ?? 0) + entry.sizeBytes
     if (senderBytes > this.#maxBytes * senderFraction) return { state: 'refused', reason: senderIsFull }
-    const nextNonce = queue?.nextNonce ?? account.nonce
+    // Nonces are counted, not transactions, so that a sender at its limit can still close a gap.
+    const earlierNonces = transaction.nonce - account.nonce
+    if (!replaced && earlierNonces > maxNonceGap && earlierNonces >= this.#maxTransactions * senderFraction)
+      return { state: 'refused', reason: senderIsFull }
     if (!replaced && !this.#makeRoom(entry, nextNonce)) return { state: 'refused', reason: poolIsFull }
     if (replaced) this.#remove(replaced)
     this.#put(entry, account.nonce)

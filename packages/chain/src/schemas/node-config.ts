@@ -30,7 +30,11 @@ export const nodeSettingsSchema = z.strictObject({
       maxLagBlocks: z.int().min(0).default(5).describe('Maximum lag behind the best peer for a node to be ready'),
     })
     .prefault({}),
-  maxPoolTransactions: z.int().min(1).default(50_000).describe('Maximum number of pending transactions'),
+  maxPoolTransactions: z
+    .int()
+    .min(1)
+    .default(50_000)
+    .describe('Maximum number of pending transactions; one sender may have a quarter of it, or 1,025 if that is more'),
   maxPoolBytes: z
     .int()
     .min(2 ** 20)

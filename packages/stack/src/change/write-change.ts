@@ -15,6 +15,7 @@ import {
   type YAMLSeq,
 } from 'yaml'
 import { isRecord, recordAt, valueAt } from '../path.ts'
+import { expandAliases } from '../yaml-aliases.ts'
 import { yamlText } from '../yaml-text.ts'
 import { editOf, type StackChange } from './change.ts'
 
@@ -59,7 +60,7 @@ export function writeChange(options: {
 function valuesOf(text: string): unknown {
   const document = parseDocument(yamlText(text), { merge: true, stringKeys: true })
   if (document.errors.length > 0) throw unsupported('It is not valid YAML.', document.errors[0])
-  return JSON.parse(JSON.stringify(document.toJS() ?? null))
+  return JSON.parse(JSON.stringify(expandAliases(document) ?? null))
 }
 
 /** `values` with another value at a path, whose maps are created if they are missing. */

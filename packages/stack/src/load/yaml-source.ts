@@ -15,6 +15,7 @@ import type { StackFinding } from '../finding.ts'
 import { kubernetesScalar } from '../kubernetes-yaml.ts'
 import { formatPath, isRecord, type Path, valueAt } from '../path.ts'
 import type { Problem } from '../problem.ts'
+import { aliasProblem, expandAliases, maxCharacters } from '../yaml-aliases.ts'
 import { falseMarks, falseSpaces, yamlText } from '../yaml-text.ts'
 import { type Source, unreadableSource } from './source.ts'
 
@@ -71,6 +72,8 @@ export function yamlSource(options: { readonly file: string; readonly text: stri
       }
     },
   })
+  const ofAlias = aliasProblem(document)
+  if (ofAlias !== undefined) unreadable.push(problemAt(ofAlias.offset, ofAlias.reason, 'Remove this alias.'))
   const isQuoted = (offset: number) => quoted.some(([from, to]) => from <= offset && offset < to)
   const found = [...falseSpaces(text), ...(document.errors.length > 0 ? falseMarks(text) : [])]
   const spaces = found.filter(({ offset }) => !isQuoted(offset))
@@ -102,9 +105,6 @@ export function yamlSource(options: { readonly file: string; readonly text: stri
     locate: ({ path, at }) => locate(offsetAt(document, path, at)),
   }
 }
-
-/** The parser takes up to 40 bytes of memory for each character. */
-const maxCharacters = 20_000_000
 
 function tooLarge(file: string, characters: number): Source {
   const message = `the file has ${Math.ceil(characters / 1e6)} million characters; the maximum is ${maxCharacters / 1e6}`
@@ -195,7 +195,7 @@ const variablePaths = ['env.*', 'beacon.env.*', 'pod.sidecars.*.env.*', 'build.a
  * Aliases are expanded first, because the same anchor may also serve a setting that needs the boolean.
  */
 function expandWithTextVariables(document: Document): unknown {
-  let description: unknown = document.toJS()
+  let description: unknown = expandAliases(document)
   const spellings = withBooleansAsText(document)
   for (const component of componentPaths)
     for (const variable of variablePaths)
@@ -210,7 +210,7 @@ function withBooleansAsText(document: Document): unknown {
       if (typeof scalar.value === 'boolean') scalar.value = scalar.source
     },
   })
-  return copy.toJS()
+  return expandAliases(copy)
 }
 
 /** Returns a copy of `value` in which the booleans at a path are replaced by what `spellings` has there. */

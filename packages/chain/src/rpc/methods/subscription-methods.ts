@@ -25,8 +25,8 @@ import {
 /** Interval at which the sync state is checked for a subscription. */
 const syncIntervalMs = 1_000
 
-/** Receives events as JSON values, in order. */
-type EventSink = (event: unknown) => void
+/** Receives events as JSON values, in order. Those of one block come together. */
+type EventSink = (events: readonly unknown[]) => void
 
 /** Starts a subscription. Returns a function that ends it. */
 type Follow = (context: MethodContext, sink: EventSink) => () => void
@@ -35,7 +35,7 @@ type Follow = (context: MethodContext, sink: EventSink) => () => void
 function followHeads(describe: (header: BlockHeader) => unknown): Follow {
   return ({ ledger }, sink) =>
     ledger.onHead(({ added }) => {
-      for (const { header } of added) sink(describe(header))
+      for (const { header } of added) sink([describe(header)])
     })
 }
 
@@ -50,8 +50,10 @@ function followChanges(ledger: Ledger, report: (change: HeadChange) => Promise<v
 function followLogs(criteria: LogCriteria): Follow {
   return ({ ledger }, sink) =>
     followChanges(ledger, async ({ added, dropped }) => {
-      for (const [index, block] of [...dropped, ...added].entries())
-        for (const log of await logsOfBlock(ledger, block, criteria)) sink({ ...log, removed: index < dropped.length })
+      for (const [index, block] of [...dropped, ...added].entries()) {
+        const logs = await logsOfBlock(ledger, block, criteria)
+        if (logs.length > 0) sink(logs.map((log) => ({ ...log, removed: index < dropped.length })))
+      }
     })
 }
 
@@ -60,11 +62,11 @@ function followPendingTransactions(full: boolean): Follow {
   return ({ ledger, pool }, sink) =>
     pool.onAdded((transaction: TypedTransaction) => {
       const chainId = ledger.common.chainId()
-      sink(
+      sink([
         full
           ? transactionJson(transaction, { sender: ledger.senderOf(transaction), chainId })
           : bytesToHex(transaction.hash()),
-      )
+      ])
     })
 }
 
@@ -80,7 +82,7 @@ function followReceipts(transactionHashes: readonly Uint8Array[]): Follow {
             ? receiptJson({ block, receipts, senderOf: ledger.senderOf }, index)
             : [],
         )
-        if (reported.length > 0) sink(reported)
+        if (reported.length > 0) sink([reported])
       }
     })
 }
@@ -91,7 +93,7 @@ const followSyncing: Follow = (context, sink) => {
   const timer = setInterval(() => {
     if (context.sync().syncing === syncing) return
     syncing = !syncing
-    sink(syncing ? { syncing, status: syncProgress(context) } : false)
+    sink([syncing ? { syncing, status: syncProgress(context) } : false])
   }, syncIntervalMs)
   return () => clearInterval(timer)
 }
@@ -141,13 +143,16 @@ export function subscriptionMethods(context: MethodContext): RpcMethod[] {
         if (subscriptions.size >= maxSubscriptionsPerConnection)
           throw new RpcError(rpcErrorCodes.limitExceeded, `at most ${maxSubscriptionsPerConnection} subscriptions`)
         const id = randomId()
-        const end = followOf(kind, options)(context, (result) => {
+        const send = (result: unknown) => {
           const params = { subscription: id, result }
           const message = JSON.stringify({ jsonrpc: '2.0', method: 'eth_subscription', params })
           // Sent after the response, which tells the client the subscription ID.
           setImmediate(() => {
             if (subscriptions.has(id)) notify(message)
           })
+        }
+        const end = followOf(kind, options)(context, (events) => {
+          for (const event of events) send(event)
         })
         subscriptions.set(id, end)
         return id
@@ -195,7 +200,7 @@ function followOf(kind: z.output<typeof kindSchema>, options: z.output<typeof op
 /** A filter that is not polled for this long is removed. */
 const idleMs = 5 * 60_000
 const maxFilters = 1_000
-/** Maximum number of events that a filter collects between two polls; a filter with more is removed. */
+/** A filter in which this many events wait is removed when more arrive. It thus takes any single block whole. */
 const maxPendingEvents = 10_000
 
 interface Filter {
@@ -229,11 +234,11 @@ export function filterMethods(context: MethodContext): RpcMethod[] {
       throw new RpcError(rpcErrorCodes.limitExceeded, `at most ${maxFilters} filters: uninstall those not in use`)
     const id = randomId()
     const expiry = setTimeout(() => remove(id), idleMs).unref()
-    const end = follow(context, (event) => {
+    const end = follow(context, (events) => {
       const filter = filters.get(id)
       if (filter === undefined) return
       if (filter.events.length >= maxPendingEvents) remove(id)
-      else filter.events.push(event)
+      else for (const event of events) filter.events.push(event)
     })
     filters.set(id, { id, client, criteria, events: [], expiry, end })
     return id

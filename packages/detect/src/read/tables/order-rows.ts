@@ -39,20 +39,23 @@ async function* inOrder(rows: AsyncIterable<Row>): AsyncGenerator<Row, undefined
   let size = 0
   let yieldedHeight = noHeight
   let failure: { readonly error: unknown } | undefined
-  try {
-    for await (const row of rows) {
-      if (row.height < yieldedHeight) throw outOfOrder(row)
-      all.push(row)
-      size += sizeOf(row)
-      if (size <= maxSortedRows) continue
-      for (const earliest of all.sort(byHeight).splice(0, Math.ceil(all.length / 10))) {
-        size -= sizeOf(earliest)
-        yieldedHeight = earliest.height
-        yield earliest
-      }
+  const readable = async function* () {
+    try {
+      yield* rows
+    } catch (error) {
+      failure = { error }
     }
-  } catch (error) {
-    failure = { error }
+  }
+  for await (const row of readable()) {
+    const earliest = size > maxSortedRows ? all.sort(byHeight).splice(0, Math.ceil(all.length / 10)) : []
+    yieldedHeight = earliest.at(-1)?.height ?? yieldedHeight
+    if (row.height < yieldedHeight) throw outOfOrder(row)
+    for (const one of earliest) {
+      size -= sizeOf(one)
+      yield one
+    }
+    all.push(row)
+    size += sizeOf(row)
   }
   // The sort is stable, so it would leave the rows of each block backwards.
   if (isNewestFirst(all)) all.reverse()
@@ -78,7 +81,7 @@ function byHeight(one: Row, other: Row): number {
 }
 
 function outOfOrder({ origin }: Row): CodedError {
-  const message = `${origin} belongs to an earlier block, and the table is too large to be sorted`
+  const message = `${origin} belongs to an earlier block, and a table of more than ${maxSortedRows.toLocaleString('en')} rows is too large to be sorted`
   return new CodedError('DETECT_BLOCK_INVALID', message, {
     hint: 'Sort the rows by block number, or by time if they have none, oldest first.',
   })
