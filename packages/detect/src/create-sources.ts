@@ -84,6 +84,7 @@ async function createSource(
       name,
       events,
       assets: options.assets,
+      skipsDamagedRows: true,
       onNote: (note) => options.onFileNote?.(name, note),
     })
   const { pollIntervalMs } = source

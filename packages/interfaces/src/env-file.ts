@@ -1,4 +1,5 @@
 import { parseEnv } from 'node:util'
+import { decodeText } from './decode-text.ts'
 
 /** The variables of a file such as `.env`. */
 export interface EnvFile {
@@ -7,6 +8,8 @@ export interface EnvFile {
   readonly ambiguous: readonly string[]
   /** The names of those whose unquoted value ends at a `#` within a word. They are ambiguous too. */
   readonly cutShort: readonly string[]
+  /** The line in which each is assigned last. */
+  readonly lines: Readonly<Record<string, number>>
 }
 
 const assignment = /^[ \t]*(?:export[ \t]+)?(\w+)[ \t]*=([ \t]*(?:"[^"]*"|'[^']*')?.*)$/gm
@@ -14,11 +17,11 @@ const quoted = /^("[^"]*"|'[^']*')(\s+#.*)?$/
 const hashInWord = /^(?!["'`])[^#]*[^\s#]#/
 const shellSyntax = /[\s#`'"\\;&|<>()]|\$.|^~/
 
-/** Parses a file of variables as Node.js does. Windows editors write byte order marks, and PowerShell writes UTF-16. */
+/** Parses a file of variables as Node.js does. */
 export function parseEnvFile(bytes: Uint8Array): EnvFile {
-  const encoding = bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf-16le' : 'utf-8'
-  const text = new TextDecoder(encoding).decode(bytes).replaceAll(/\r\n?/g, '\n')
-  const written = new Map([...text.matchAll(assignment)].map(([, name = '', value = '']) => [name, value]))
+  const text = decodeText(bytes).replaceAll(/\r\n?/g, '\n')
+  const assignments = [...text.matchAll(assignment)]
+  const written = new Map(assignments.map(([, name = '', value = '']) => [name, value]))
   const isAmbiguous = (value: string) =>
     !quoted.test(value.trim()) && shellSyntax.test(value.replace(/\s#.*/, '').trim())
   const namesWhere = (applies: (value: string) => boolean) =>
@@ -27,6 +30,7 @@ export function parseEnvFile(bytes: Uint8Array): EnvFile {
     values: parseEnv(text),
     ambiguous: namesWhere(isAmbiguous),
     cutShort: namesWhere((value) => hashInWord.test(value.trim())),
+    lines: Object.fromEntries(assignments.map(({ 1: name, index }) => [name, text.slice(0, index).split('\n').length])),
   }
 }
 

@@ -1,3 +1,5 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { Place } from '../../support/harness/place.ts'
 
@@ -20,4 +22,19 @@ test('a new secret that a # cuts short is refused, and one that is in use stays'
 
   place.write('.env', 'TOKEN=m8#Qw9zLp2\n')
   expect((await place.run(['deploy'])).stderr).toContain('WINDLASS_SECRET_CUT')
+})
+
+test('a new secret that is not valid text is refused with its line, and one that is in use stays', async () => {
+  await using place = await Place.make()
+  place.write('windlass.yaml', JSON.stringify({ name: 'shop', components: { api } }))
+  const saveAsWindows1252 = (text: string) => writeFileSync(join(place.directory, '.env'), text, 'latin1')
+  saveAsWindows1252('# für uns\nTOKEN=café\n')
+  const { exitCode, stderr } = await place.run(['up', '--detach'])
+  expect([exitCode, stderr]).toEqual([1, expect.stringMatching(/TOKEN \(line 2\).*WINDLASS_SECRET_ENCODING/s)])
+  expect(stderr).not.toContain('caf')
+
+  saveAsWindows1252('UNUSED=café\n')
+  await place.done(['up', '--detach'], { environment: { TOKEN: 'caf\ufffd' } })
+  saveAsWindows1252('TOKEN=café\n')
+  await place.done(['deploy', '--env-file', '.env'])
 })

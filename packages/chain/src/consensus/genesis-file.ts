@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { CodedError } from '@windlass/errors/coded-error'
+import { decodeText } from '@windlass/interfaces/decode-text'
 import { type GenesisFile, genesisFileSchema, genesisProblems } from '../schemas/genesis.ts'
 
 /** Parses the text of a `genesis.json` in the format of go-ethereum. `place` is its name in error messages. */
@@ -37,13 +38,10 @@ function keepLongNumbers(_key: string, value: unknown, context?: { readonly sour
   return typeof value === 'number' && !Number.isSafeInteger(value) && /^\d+$/.test(digits ?? '') ? digits : value
 }
 
-/** Reads UTF-8, or UTF-16 as PowerShell writes it. */
+/** @throws CodedError `CHAIN_GENESIS_INVALID` */
 export async function readGenesisText(file: string): Promise<string> {
   try {
-    const bytes = await readFile(file)
-    const isLittleEndian = bytes[0] === 0xff || bytes[1] === 0
-    const isBigEndian = bytes[0] === 0xfe || bytes[0] === 0
-    return new TextDecoder(isLittleEndian ? 'utf-16le' : isBigEndian ? 'utf-16be' : 'utf-8').decode(bytes)
+    return decodeText(await readFile(file))
   } catch (cause) {
     throw invalid(file, 'it cannot be read', cause)
   }

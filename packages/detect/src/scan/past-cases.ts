@@ -79,7 +79,7 @@ async function* labelledRows({ file, label: wanted, signal }: PastCasesOptions) 
     context.cellsOf(Object.fromEntries(row.map((name) => [name, '']))).has('hash')
   const columnOf = (record: object) => Object.keys(record).find((name) => labelNames.test(name) && !isKnownColumn(name))
   let first: { readonly column: string | undefined; readonly origin: string } | undefined
-  for await (const { json, origin } of readRecords(file.path, { isHeader, signal })) {
+  for await (const { json, origin } of readRecords(file.path, { isHeader, context, signal })) {
     const record = recordSchema.safeParse(json).data ?? {}
     first ??= { column: columnOf(record), origin }
     if (first.column === undefined && (wanted === undefined || columnOf(record) !== undefined))

@@ -241,6 +241,10 @@ export const windlassErrors = {
     'An unquoted value in an env file ends at its first `#`, so a secret would get only a part of it. Nothing was changed.',
     'Put the value in single quotes. If data or backups already use the part before the `#`, quote only that.',
   ],
+  WINDLASS_SECRET_ENCODING: [
+    'A value in an env file is not valid UTF-8, so a secret would lose some of its characters. Nothing was changed.',
+    'Save the file as UTF-8.',
+  ],
   WINDLASS_SIGNER_RUNS: [
     '`exec --new` would give a second container the key of a service that may sign. Stop the service with',
     '`windlass stop` first.',

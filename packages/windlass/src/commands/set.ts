@@ -1,6 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { extname } from 'node:path'
 import { systemClock } from '@windlass/facts/clock'
+import { decodeText } from '@windlass/interfaces/decode-text'
 import { readIntactReleases } from '@windlass/rollout/history'
 import { refuseUnscheduledRule } from '@windlass/rollout/unscheduled-rule'
 import type { StackChange } from '@windlass/stack/change'
@@ -20,7 +21,7 @@ import { findUpgrade, settleUpgrade } from '../deploy/upgrade/deploy-upgrade.ts'
 import { commandWords, shellWord } from '../load/command-words.ts'
 import { openRunningTarget, type RunningFlags } from '../load/running-release.ts'
 import { stackFileHere } from '../load/stack-file.ts'
-import { decodeText, stackFiles } from '../load/text-file.ts'
+import { encodeLike, stackFiles } from '../load/text-file.ts'
 import { presentStack, releasedStack } from '../load/wanted-stack.ts'
 import { sayTarget } from '../target/open-target.ts'
 
@@ -157,8 +158,12 @@ export async function changedFile(options: {
       'Omit --write and edit the file yourself.',
     )
   }
-  const { text, encode } = decodeText(await readFile(path))
-  return encode(changes.reduce((changed, change) => writeChange({ text: changed, change, environment }), text))
+  const bytes = await readFile(path)
+  const text = decodeText(bytes)
+  return encodeLike(
+    bytes,
+    changes.reduce((changed, change) => writeChange({ text: changed, change, environment }), text),
+  )
 }
 
 /** The files or values of an adopted workload decide what it runs, and Windlass cannot tell which of them to change. */

@@ -21,7 +21,7 @@ import { sayLines, sayWarningLines } from '../reporters/warning-lines.ts'
 import { secretVariables } from '../target/env-files.ts'
 import { checkControllerPods } from './check-controller-pods.ts'
 import { keepClientDefaults, withDefaultsOfChangedJobs } from './client-defaults.ts'
-import { refuseCutSecrets } from './cut-secrets.ts'
+import { refuseDamagedSecrets } from './damaged-secrets.ts'
 import type { DeployOptions } from './deploy-options.ts'
 import { outdatedCaches } from './outdated-pods.ts'
 import { renderDescription } from './render-description.ts'
@@ -67,7 +67,7 @@ export async function prepareRelease(options: DeployOptions): Promise<PreparedRe
     dropsWrites: flags.forceConflicts,
   }
   const prepared = await target.prepare(rendered, { missing, code, only: options.only, signal })
-  await refuseCutSecrets(options, prepared)
+  await refuseDamagedSecrets(options, prepared)
   const stored = { records: target.records, signal }
   const renewed = await withDefaultsOfChangedJobs(options.stack, { stack, prepared }, stored)
   if (renewed) return prepareRelease({ ...options, stack: renewed })

@@ -1,5 +1,6 @@
+import { decodeText } from '@windlass/interfaces/decode-text'
 import { describe, expect, it } from 'vitest'
-import { decodeText } from './text-file.ts'
+import { encodeLike } from './text-file.ts'
 
 const text = 'name: café\n'
 const littleEndian = Buffer.from(text, 'utf16le')
@@ -14,12 +15,11 @@ describe('a text file', () => {
     ['big-endian UTF-16', Buffer.concat([Buffer.from([0xfe, 0xff]), bigEndian])],
     ['big-endian UTF-16 without a byte-order mark', bigEndian],
   ])('is read from %s, and written back in the same encoding', (_, bytes) => {
-    const file = decodeText(bytes)
-    expect(file.text).toBe(text)
-    expect(Buffer.from(file.encode(text)).equals(bytes)).toBe(true)
+    expect(decodeText(bytes)).toBe(text)
+    expect(Buffer.from(encodeLike(bytes, text)).equals(bytes)).toBe(true)
   })
 
   it('may be empty', () => {
-    expect(decodeText(Buffer.alloc(0)).text).toBe('')
+    expect(decodeText(Buffer.alloc(0))).toBe('')
   })
 })

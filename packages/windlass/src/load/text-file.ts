@@ -1,17 +1,9 @@
 import { existsSync, globSync, readFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
+import { decoderFor, decodeText } from '@windlass/interfaces/decode-text'
 
 /** The file name that means standard input in all commands. */
 export const standardInput = '-'
-
-type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be'
-
-export interface TextFile {
-  /** The text has no byte-order mark. */
-  readonly text: string
-  /** Encodes another text like this file: in its encoding, with its byte-order mark. */
-  encode(text: string): Uint8Array
-}
 
 /** Path of a file that comes with Windlass: in the installed package, whose programs are bundled, or the repository. */
 export function shippedFile(path: string): URL {
@@ -37,7 +29,7 @@ function readJsonFiles(folder: string): Record<string, string> {
 }
 
 async function readTextFile(path: string, options: { readonly signal?: AbortSignal }): Promise<string> {
-  return decodeText(path === standardInput ? await readStandardInput(options) : await readFile(path, options)).text
+  return decodeText(path === standardInput ? await readStandardInput(options) : await readFile(path, options))
 }
 
 let input: Promise<Buffer> | undefined
@@ -49,21 +41,15 @@ function readStandardInput({ signal }: { readonly signal?: AbortSignal }): Promi
   return input
 }
 
-/** Decodes a text file: UTF-8, or UTF-16 if a byte-order mark or the zero bytes of Latin letters indicate it. */
-export function decodeText(bytes: Uint8Array): TextFile {
-  const encoding = encodingOf(bytes)
-  const marked = new TextDecoder(encoding, { ignoreBOM: true }).decode(bytes)
-  const mark = marked.startsWith('\ufeff') ? '\ufeff' : ''
-  return { text: marked.slice(mark.length), encode: (text) => encodeText(mark + text, encoding) }
+/** Encodes a text like the file that it replaces: in its encoding, and with its byte-order mark. */
+export function encodeLike(file: Uint8Array, text: string): Uint8Array {
+  const { encoding } = decoderFor(file)
+  const mark = encodeText('\ufeff', encoding)
+  const bytes = encodeText(text, encoding)
+  return mark.equals(file.subarray(0, mark.length)) ? Buffer.concat([mark, bytes]) : bytes
 }
 
-function encodingOf([first, second]: Uint8Array): Encoding {
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le'
-  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return 'utf-16be'
-  return 'utf-8'
-}
-
-function encodeText(text: string, encoding: Encoding): Uint8Array {
+function encodeText(text: string, encoding: string): Buffer {
   if (encoding === 'utf-8') return Buffer.from(text)
   const bytes = Buffer.from(text, 'utf16le')
   return encoding === 'utf-16le' ? bytes : bytes.swap16()

@@ -1,4 +1,5 @@
 import { dirname } from 'node:path'
+import { decodeText } from '@windlass/interfaces/decode-text'
 import { invalidStack } from '@windlass/stack/problem'
 import type { DescribedSource } from '../adopt/describe-source.ts'
 import { productionRemarks } from './production-remarks.ts'
@@ -153,7 +154,7 @@ function migrationOf(
 
 function readProcessTypes(path: string): readonly ProcessType[] {
   const taken = new Set(['db', 'entry'])
-  const lines = new TextDecoder().decode(bytesWithin(path, mostProcfileKiB)).split(/\r?\n/)
+  const lines = decodeText(bytesWithin(path, mostProcfileKiB)).split(/\r?\n/)
   return lines.flatMap((line, index) => {
     if (/^\s*(#|$)/.test(line)) return []
     const [, written, command] = /^\s*([\w.-]+)\s*:\s*(\S.*?)\s*$/.exec(line) ?? []

@@ -7,7 +7,7 @@ import { findStackFile } from './home.ts'
 
 export type EnvFileContext = Pick<CommandContext, 'home' | 'directory' | 'environment' | 'stackFile' | 'envFiles'>
 
-const emptyFile: EnvFile = { values: {}, ambiguous: [], cutShort: [] }
+const emptyFile: EnvFile = { values: {}, ambiguous: [], cutShort: [], lines: {} }
 
 /** A pipe, as in `--env-file <(sops -d secrets.env)`, can be read only once. */
 const pipes = new Map<string, Buffer>()
@@ -28,10 +28,11 @@ export function explicitVariables({ directory, envFiles }: EnvFileContext): EnvF
     }
   })
   return files?.reduce(
-    (earlier, { values, ambiguous, cutShort }) => ({
+    (earlier, { values, ambiguous, cutShort, lines }) => ({
       values: { ...earlier.values, ...values },
       ambiguous: [...earlier.ambiguous.filter((name) => !(name in values)), ...ambiguous],
       cutShort: [...earlier.cutShort.filter((name) => !(name in values)), ...cutShort],
+      lines: { ...earlier.lines, ...lines },
     }),
     emptyFile,
   )
@@ -66,10 +67,23 @@ export function secretVariables(context: EnvFileContext, target: 'local' | 'clus
   return { ...secretFile(context, target).values, ...Object.fromEntries(ofShell) }
 }
 
-/** Returns the values that a `#` cuts short in the files that supply secrets, by their variables. */
-export function cutValues(context: EnvFileContext, target: 'local' | 'cluster'): ReadonlyMap<string, string> {
-  const { values, cutShort } = secretFile(context, target)
-  return new Map(cutShort.filter((name) => !context.environment[name]).map((name) => [name, values[name] ?? '']))
+/** A value of an env file that is not what its author wrote. */
+export interface DamagedValue {
+  readonly variable: string
+  readonly value: string
+  readonly line: number | undefined
+  /** A `#` has cut it short, or its bytes are not valid text. */
+  readonly damage: 'cut' | 'encoding'
+}
+
+/** Returns the damaged values in the files that supply secrets. */
+export function damagedValues(context: EnvFileContext, target: 'local' | 'cluster'): readonly DamagedValue[] {
+  const { values, cutShort, lines } = secretFile(context, target)
+  return Object.entries(values).flatMap(([variable, value = '']) => {
+    const damage = value.includes('\ufffd') ? 'encoding' : cutShort.includes(variable) ? 'cut' : undefined
+    if (damage === undefined || context.environment[variable]) return []
+    return { variable, value, line: lines[variable], damage }
+  })
 }
 
 function secretFile(context: EnvFileContext, target: 'local' | 'cluster'): EnvFile {

@@ -3,6 +3,7 @@ import { isIPv6 } from 'node:net'
 import { dirname, resolve, sep } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
 import { systemCode } from '@windlass/errors/describe-error'
+import { decodeText } from '@windlass/interfaces/decode-text'
 import { parseAllDocuments } from 'yaml'
 import { z } from 'zod'
 import { type LoginPlugin, pluginSchema } from './login-plugin.ts'
@@ -150,7 +151,7 @@ function checked<Schema extends z.ZodType>(schema: Schema, { path }: { readonly 
 async function readKubeconfig(path: string) {
   let text: string
   try {
-    text = decoded(await readFile(path))
+    text = decodeText(await readFile(path))
   } catch (error) {
     if (systemCode(error) === 'ENOENT') return undefined
     throw invalid(path, 'it cannot be read', error)
@@ -160,11 +161,6 @@ async function readKubeconfig(path: string) {
   if (error !== undefined) throw invalid(path, 'it is not valid YAML', error)
   const { clusters, users, contexts } = checked(kubeconfigSchema, { path }, document?.toJS() ?? {})
   return { path, clusters: clusters ?? [], users: users ?? [], contexts: contexts ?? [] }
-}
-
-function decoded(bytes: Buffer): string {
-  const mark = bytes.toString('hex', 0, 2)
-  return new TextDecoder(mark === 'fffe' ? 'utf-16le' : mark === 'feff' ? 'utf-16be' : 'utf-8').decode(bytes)
 }
 
 function invalid(path: string, why: string, cause?: unknown): CodedError {

@@ -9,7 +9,7 @@ import { missingTimeHint } from '../tables/join-blocks.ts'
 import { isAttackLabel, labelNames } from '../tables/label-column.ts'
 import { type BlockPaths, findBlockPaths } from './block-paths.ts'
 import { ExportReader, mayHoldTransfers, unreadable } from './exports/export-reader.ts'
-import { hasKnownColumns, readRecords } from './exports/read-records.ts'
+import { readRecords } from './exports/read-records.ts'
 import type { BlockSource, SourcedBlock, SourceEvents, SourceState } from './source.ts'
 
 /** Special path for the sample of mainnet blocks that ships with the detector. */
@@ -21,11 +21,13 @@ const samplePaths = new Map([
   [theftSampleName, fileURLToPath(new URL(`${theftSampleName}/transactions.jsonl.gz`, includedData))],
 ])
 
-export interface BlockFilesOptions extends ExportOptions {
+export interface BlockFilesOptions extends Omit<ExportOptions, 'onDamagedRow'> {
   readonly path: string
   readonly name: string
   /** Whether a note for each table says which column was read as what. */
   readonly reportsColumns?: boolean | undefined
+  /** Whether rows with too many or too few cells are skipped and named in the state, instead of ending the reading. */
+  readonly skipsDamagedRows?: boolean
   readonly events?: Pick<SourceEvents, 'onSkippedFiles'>
 }
 
@@ -97,7 +99,11 @@ export class BlockFiles implements BlockSource {
     this.state = { phase: 'reading' }
     const { paths, skipped } = await listFiles(samplePaths.get(path) ?? path)
     if (skipped.length > 0) events?.onSkippedFiles(name, skipped)
-    const context = new ExportContext(this.#options)
+    const noteDamage = (text: string) => {
+      this.state = { ...this.state, notes: this.state.notes ?? [text] }
+    }
+    const onDamagedRow = this.#options.skipsDamagedRows ? noteDamage : undefined
+    const context = new ExportContext({ ...this.#options, onDamagedRow })
     for (const { file } of this.#options.onNote ? skipped : [])
       if (await mayHoldTransfers(join(path, file), context, signal))
         context.note(`${file} looks like a table too; save it as .csv or .jsonl, or move it out of the folder`, {
@@ -112,7 +118,7 @@ export class BlockFiles implements BlockSource {
     try {
       for await (const block of reader.blocks(paths)) {
         if (signal.aborted) return
-        this.state = { phase: 'reading', height: Number(block.number) }
+        this.state = { ...this.state, height: Number(block.number) }
         yield { block, dropped: [], commit: async () => {} }
       }
     } catch (error) {
@@ -147,10 +153,11 @@ async function listFiles(path: string): Promise<BlockPaths> {
 
 /** Yields the hashes of the rows that a table labels as attacks. It reads only the first row if that has no label column. */
 async function* attacksIn(path: string, signal: AbortSignal): AsyncGenerator<string> {
-  const context = new ExportContext({})
+  // The reader of the transactions reports damaged rows.
+  const context = new ExportContext({ onDamagedRow: () => {} })
   let columns: readonly string[] | undefined
   try {
-    for await (const { json } of readRecords(path, { isHeader: (row) => hasKnownColumns(row, undefined), signal })) {
+    for await (const { json } of readRecords(path, { context, signal })) {
       const record: Record<string, unknown> = typeof json === 'object' ? { ...json } : {}
       columns ??= Object.keys(record).filter((name) => labelNames.test(name))
       if (columns.length === 0) return

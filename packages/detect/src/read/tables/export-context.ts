@@ -1,3 +1,4 @@
+import { CodedError } from '@windlass/errors/coded-error'
 import { explorerCoin } from '../transactions/explorer-export.ts'
 import { comparable } from '../transactions/known-fields.ts'
 import {
@@ -46,6 +47,8 @@ export interface ExportOptions {
   readonly assets?: readonly Asset[] | undefined
   /** Receives each assumption and omission once. `isIncomplete` is true if transfers were left out. */
   readonly onNote?: ((text: string, isIncomplete: boolean) => void) | undefined
+  /** If present, a row with too many or too few cells is skipped, not refused. The callback gets a sentence about it. */
+  readonly onDamagedRow?: ((text: string) => void) | undefined
 }
 
 /** Tracks the chain and the assets that the tables of one export share, and reports assumptions about them. */
@@ -105,6 +108,19 @@ export class ExportContext {
     if (!this.#notedTopics.has(topic)) this.#options.onNote?.(text, isIncomplete)
     this.#notedTopics.add(topic)
     if (isIncomplete) this.firstOmission ??= text
+  }
+
+  /** Reports a damaged row that its reader leaves out. @throws CodedError `DETECT_BLOCK_INVALID` unless such rows may be skipped. */
+  rejectRow(origin: string, problem: string): void {
+    const { onDamagedRow } = this.#options
+    if (onDamagedRow === undefined)
+      throw new CodedError('DETECT_BLOCK_INVALID', `${origin} ${problem}`, {
+        hint: 'Put quotes around a value that contains the separator, as in "400,000.50". If the file was cut off, export it again.',
+        details: { origin },
+      })
+    const text = `damaged rows were skipped; the first is ${origin}, which ${problem}`
+    this.note(text, { topic: 'damaged rows', isIncomplete: true })
+    onDamagedRow(text)
   }
 
   /** Learns the chain from a column or from the coin of an explorer. @throws RowProblem if they contradict it. */

@@ -406,3 +406,31 @@ describe('a ledger as people save it', () => {
     await expect(read([[header, `1,${time},Alice,Bob,ETH,5`].join('\n')])).rejects.toThrow('line 2')
   })
 })
+
+describe('the cells of a row', () => {
+  const header = 'hash,time,from,to,asset,token_value,note'
+  const row = (index: number, end: string) =>
+    `${hashOf(`${index}`)},2025-03-0${index} 10:00:00,${wallet},${shop},USDC,${end}`
+  const table = (...rows: string[]) => read([[header, row(1, '5,rent'), ...rows].join('\n')])
+
+  test.each([
+    ['an amount with a comma', '400,000.50,rent', 8],
+    ['such an amount before an empty column', '400,000.50,', 8],
+    ['a row that is cut off in its amount', '400', 6],
+  ])('must match the header, unlike in %s', async (_, end, cells) => {
+    await expect(table(row(2, end))).rejects.toThrow(`0.csv, line 3 has ${cells} cells, but the header has 7`)
+  })
+
+  test.each([
+    ['extra empty cells', [row(2, '400,rent,,')]],
+    ['an amount in quotes', [row(2, '"400,000.50",')]],
+    ['a short row of totals', [row(2, '400,'), 'Total,405']],
+    ['a long row of totals', [row(2, '400,'), 'Total,,,,,400,405,00']],
+  ])('are accepted with %s', async (_, rows) => {
+    expect((await table(...rows)).transactions).toHaveLength(2)
+  })
+
+  test('need not fill the columns that have no name', async () => {
+    expect((await read([`${header},,\n${row(1, '5,')}`])).transactions).toHaveLength(1)
+  })
+})

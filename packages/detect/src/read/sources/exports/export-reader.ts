@@ -4,7 +4,7 @@ import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
 import type { FileRecord } from '../../files/file-record.ts'
 import type { Cells } from '../../tables/cells.ts'
-import { type ColumnMapping, usualMeanings } from '../../tables/column-mapping.ts'
+import { usualMeanings } from '../../tables/column-mapping.ts'
 import { ColumnStyles } from '../../tables/column-styles.ts'
 import type { ExportContext } from '../../tables/export-context.ts'
 import { joinBlocks } from '../../tables/join-blocks.ts'
@@ -87,7 +87,7 @@ export class ExportReader {
         )
     }
     let hasRows = false
-    for await (const record of unwrappedRecords(file, context.columns, signal)) {
+    for await (const record of unwrappedRecords(file, context, signal)) {
       const isInTable = record.mayHaveDecimalComma !== undefined
       if (isInTable && isAnnotation(context.cellsOf(fieldsIn(record.json)))) {
         if (annotations.push(record) > maxAnnotations) yield* annotations.splice(0)
@@ -161,11 +161,12 @@ function invalidRow(origin: string, entity: Entity | 'row', { message, hint }: R
 /** Yields the records of a file without their envelopes, and the items of lists separately. */
 async function* unwrappedRecords(
   path: string,
-  columns: ColumnMapping | undefined,
+  context: ExportContext,
   signal: AbortSignal,
 ): AsyncGenerator<FileRecord> {
+  const isHeader = (row: readonly string[]) => hasKnownColumns(row, context.columns)
   try {
-    for await (const record of readRecords(path, { isHeader: (row) => hasKnownColumns(row, columns), signal })) {
+    for await (const record of readRecords(path, { isHeader, context, signal })) {
       const content = contentOf(record.json)
       if (!Array.isArray(content)) yield { ...record, json: content }
       else
@@ -184,12 +185,13 @@ export async function mayHoldTransfers(path: string, context: ExportContext, sig
   try {
     // Opening a pipe would wait for its writer.
     if (!(await stat(path)).isFile()) return false
-    for await (const { json } of unwrappedRecords(path, context.columns, signal)) {
+    for await (const { json } of unwrappedRecords(path, context, signal)) {
       const cells = context.cellsOf(fieldsIn(json))
       return cells.has('hash') && cells.has('from')
     }
-  } catch {
-    // It is no table.
+  } catch (error) {
+    // Only a table has damaged rows.
+    return isCodedError(error, 'DETECT_BLOCK_INVALID')
   }
   return false
 }

@@ -1,25 +1,32 @@
 import { open } from 'node:fs/promises'
 import { pipeline } from 'node:stream'
 import { createGunzip } from 'node:zlib'
+import { decoderFor } from '@windlass/interfaces/decode-text'
 import { type FileRecord, limitExceeded, mebibyte } from '../../files/file-record.ts'
 import { type ColumnMapping, mappedMeaning } from '../../tables/column-mapping.ts'
 import { isKnownColumn } from '../../tables/columns.ts'
+import { ExportContext } from '../../tables/export-context.ts'
 import { JsonRecords } from './json-records.ts'
 import { isParquet, readParquet } from './read-parquet.ts'
 import { type IsHeader, maxRowMebibytes, readTable } from './read-table.ts'
+
+interface RecordOptions {
+  readonly isHeader?: IsHeader
+  /** The context recognises rows of totals, and decides whether a damaged row is skipped. */
+  readonly context?: ExportContext
+  readonly signal?: AbortSignal | undefined
+}
 
 /**
  * Yields the objects in a file: a JSON value or array, JSON Lines, Parquet, or a table separated by commas, semicolons
  * or tabs. The content determines the format, because JSON Lines are often named `.json`.
  *
- * @throws Error if the file has another format, CodedError `DETECT_BLOCKS_UNREADABLE` if it exceeds a limit.
+ * @throws Error if the file has another format, CodedError `DETECT_BLOCKS_UNREADABLE` if it exceeds a limit,
+ *   `DETECT_BLOCK_INVALID` for a row with too many or too few cells.
  */
 export async function* readRecords(
   path: string,
-  {
-    isHeader = hasKnownColumns,
-    signal,
-  }: { readonly isHeader?: IsHeader; readonly signal?: AbortSignal | undefined } = {},
+  { isHeader = hasKnownColumns, context = new ExportContext({}), signal }: RecordOptions = {},
 ): AsyncGenerator<FileRecord> {
   if (await isParquet(path)) {
     let row = 0
@@ -30,7 +37,7 @@ export async function* readRecords(
   const start = await readStart(rest, path)
   if (start === undefined) return
   const chunks = prepend(start, rest)
-  if (!/^[[{]/.test(start.trimStart())) return yield* readTable(chunks, { path, start, isHeader })
+  if (!/^[[{]/.test(start.trimStart())) return yield* readTable(chunks, { path, start, isHeader, context })
   const records = new JsonRecords(path)
   for await (const chunk of chunks) yield* records.push(chunk)
   records.end()
@@ -61,7 +68,7 @@ export function hasKnownColumns(row: readonly string[], mapping?: ColumnMapping)
 const gzipMagic = Buffer.from([0x1f, 0x8b])
 const chunkBytes = 128 * 1024
 
-/** Yields the chunks of a text file, plain or with gzip. Its byte-order mark determines the encoding. */
+/** Yields the chunks of a text file, plain or with gzip. */
 async function* readText(path: string, signal?: AbortSignal): AsyncGenerator<string> {
   await using file = await open(path)
   const { buffer: start } = await file.read(Buffer.alloc(2), 0, 2, 0)
@@ -69,16 +76,11 @@ async function* readText(path: string, signal?: AbortSignal): AsyncGenerator<str
   // Check the content and not the name: browsers decompress some downloads but keep `.gz`.
   // The loop below receives the errors of the pipeline.
   const bytes = start.equals(gzipMagic) ? pipeline(stored, createGunzip({ chunkSize: chunkBytes }), () => {}) : stored
-  let decoder: InstanceType<typeof TextDecoder> | undefined
+  let decoder: ReturnType<typeof decoderFor> | undefined
   for await (const chunk of bytes) {
     signal?.throwIfAborted()
-    decoder ??= new TextDecoder(encodingOf(chunk))
+    decoder ??= decoderFor(chunk)
     yield decoder.decode(chunk, { stream: true })
   }
   if (decoder !== undefined) yield decoder.decode()
-}
-
-function encodingOf([first, second]: Uint8Array): string {
-  if (first === 0xff && second === 0xfe) return 'utf-16le'
-  return first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8'
 }

@@ -2,6 +2,8 @@ import { finished } from 'node:stream'
 import { parse } from 'csv-parse'
 import { type FileRecord, limitExceeded, mebibyte } from '../../files/file-record.ts'
 import { isMissingValue } from '../../tables/columns.ts'
+import type { ExportContext } from '../../tables/export-context.ts'
+import { isAnnotation } from '../../tables/parse-row.ts'
 
 /** Rows to search for the header, because a table may start with a title. */
 const maxRowsBeforeHeader = 10
@@ -19,15 +21,17 @@ interface TableOptions {
   /** The beginning of the text, which shows the delimiter. */
   readonly start: string
   readonly isHeader: IsHeader
+  readonly context: ExportContext
 }
 
 /**
  * Yields the rows of a table that is separated by commas, semicolons or tabs.
  *
- * @throws Error if it is malformed or has no header, CodedError `DETECT_BLOCKS_UNREADABLE` for a row beyond the limits.
+ * @throws Error if it is malformed or has no header, CodedError `DETECT_BLOCKS_UNREADABLE` for a row beyond the limits,
+ *   or like {@link ExportContext.rejectRow}.
  */
 export async function* readTable(chunks: AsyncIterable<string>, options: TableOptions): AsyncGenerator<FileRecord> {
-  const { path, start, isHeader } = options
+  const { path, start, isHeader, context } = options
   const firstLines = start
     .trimStart()
     .slice(0, maxHeaderLength)
@@ -36,13 +40,35 @@ export async function* readTable(chunks: AsyncIterable<string>, options: TableOp
   const mayHaveDecimalComma = delimiter !== ','
   let header: readonly string[] | undefined
   let titleRows = 0
+  let usualCells: number | undefined
   for await (const { cells, line } of parseRows(chunks, path, delimiter)) {
-    if (header !== undefined)
-      yield { json: objectOf(header, cells), origin: `${path}, line ${line}`, mayHaveDecimalComma }
-    else if (cells.length < maxHeaderLength && isHeader(cells)) header = cells
-    else if (++titleRows >= maxRowsBeforeHeader) break
+    if (header === undefined) {
+      if (cells.length < maxHeaderLength && isHeader(cells)) header = cells
+      else if (++titleRows >= maxRowsBeforeHeader) break
+      continue
+    }
+    const record = { json: objectOf(header, cells), origin: `${path}, line ${line}`, mayHaveDecimalComma }
+    const fits = fitsHeader(cells, header, mayHaveDecimalComma ? undefined : usualCells)
+    if (fits) usualCells = Math.max(usualCells ?? 0, cells.length)
+    if (fits || isAnnotation(context.cellsOf(record.json))) yield record
+    else context.rejectRow(record.origin, `has ${cells.length} cells, but the header has ${header.length}`)
   }
   if (header === undefined) throw new SyntaxError('its first rows have no header with known column names')
+}
+
+/** A number such as 400,000.50 without quotes, in a row whose cells are joined again. */
+const splitNumber = /(^|,)-?[1-9]\d{0,2},\d{3}(\.\d+)?,/
+
+/**
+ * Returns whether a row has a cell for each named column, and only empty ones beyond the header.
+ *
+ * @param usualCells The most cells of an earlier row, if commas separate them.
+ */
+function fitsHeader(cells: readonly string[], header: readonly string[], usualCells: number | undefined): boolean {
+  if (cells.length <= header.length) return header.slice(cells.length).every((name) => name === '')
+  // If the last column is empty, the extra cell of a split number is empty too.
+  if (cells.length > (usualCells ?? cells.length) && splitNumber.test(cells.join())) return false
+  return cells.slice(header.length).every((cell) => cell === '')
 }
 
 interface ParsedRow {
