@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { writeFile } from 'node:fs/promises'
+import { mkdir, rmdir, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
@@ -84,4 +84,35 @@ test.each([
   const remedy = 'set `callTraces: false`'
   expect(detector.logged.filter((line) => line.includes(remedy))).toHaveLength(reports)
   expect((await detector.status()).monitors?.filter(({ warning }) => warning?.includes(remedy))).toHaveLength(reports)
+})
+
+test('a detector skips a row with too many cells, reads on, and names its line', async () => {
+  await using directory = await temporaryDirectory()
+  const path = join(directory.path, 'ledger.csv')
+  const rows = ['5', '400,000.50', '7'].map(
+    (amount, row) => `0x${word(`0x${row}`)},${1_600_000_000 + 60 * row},${wallet},${shop},USDC,${amount}`,
+  )
+  await writeFile(path, ['hash,time,from,to,asset,token_value', ...rows].join('\n'))
+  const settings = { sources: [{ kind: 'blocks' as const, path }], training: { minTransactions: 2 } }
+  await using detector = await runDetector({ dataDir: directory.path, settings })
+  await detector.finished
+  const { transactionsScored, notes } = await detector.status()
+  expect(transactionsScored).toBe(2)
+  expect(notes).toContain(
+    `damaged rows were skipped; the first is ${path}, line 3, which has 7 cells, but the header has 6`,
+  )
+})
+
+test('a detector is ready only once the history of its node is restored', async () => {
+  await using directory = await temporaryDirectory()
+  await using node = await FakeNode.start()
+  // The snapshot cannot be read while a directory has its name.
+  const obstacle = join(directory.path, 'history', 'node.snapshot')
+  await mkdir(obstacle, { recursive: true })
+  const sources = [{ kind: 'blocks' as const, path: 'mainnet-sample' }, sourceAt(node.url)]
+  await using detector = await runDetector({ dataDir: directory.path, settings: { sources } })
+  await expect.poll(async () => (await detector.status()).model, patiently).not.toBeNull()
+  expect((await detector.get('/health/ready')).status).toBe(503)
+  await rmdir(obstacle)
+  await expect.poll(async () => (await detector.get('/health/ready')).status, patiently).toBe(200)
 })

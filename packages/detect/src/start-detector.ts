@@ -207,9 +207,11 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
     scorer,
     createAnalysis,
     async beforeCommit() {
+      await webhooks?.save()
       await scoreLog?.flush()
       await stores.saveMatches?.()
     },
+    isOutboxFull: () => webhooks?.isFull === true,
     metrics,
     logger,
     now,

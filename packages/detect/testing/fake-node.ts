@@ -23,6 +23,8 @@ export class FakeNode implements AsyncDisposable {
   readonly refused = new Map<string, number>()
   /** Logs in the receipt of every transaction. */
   logs: readonly object[] = []
+  /** Takes the place of `logs` in the blocks of some heights. */
+  readonly logsAt = new Map<number, readonly object[]>()
   /** Received calls: method and first parameter. */
   readonly calls: string[] = []
 
@@ -88,7 +90,8 @@ export class FakeNode implements AsyncDisposable {
     if (method === 'eth_blockNumber') return `0x${this.height.toString(16)}`
     if (method === 'eth_getBlockReceipts') {
       const block = this.#chain.find(({ hash }) => hash === params[0])
-      return block?.transactions.map(({ hash: transactionHash }) => ({ transactionHash, logs: this.logs }))
+      const logs = this.logsAt.get(Number(block?.number)) ?? this.logs
+      return block?.transactions.map(({ hash: transactionHash }) => ({ transactionHash, logs }))
     }
     const block = this.#chain[Number(params[0])]
     if (block === undefined || (params[1] === true && Number(params[0]) < this.firstFullHeight)) return null

@@ -1,5 +1,6 @@
-import { open, rename, writeFile } from 'node:fs/promises'
+import { open, rename, truncate, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
+import { mayFail } from '@windlass/errors/may-fail'
 
 /** The steps of which a write consists, each of which a process can die before, during or after. */
 export interface DurableFiles {
@@ -11,7 +12,15 @@ export interface DurableFiles {
 }
 
 export const diskFiles: DurableFiles = {
-  writeSynced: (path, content, mode) => writeFile(path, content, { mode, flush: true }),
+  async writeSynced(path, content, mode) {
+    try {
+      await writeFile(path, content, { mode, flush: true })
+    } catch (error) {
+      // A part of a large file must not keep the last free space from smaller ones.
+      await truncate(path).catch(mayFail())
+      throw error
+    }
+  },
   rename,
   async syncDirectory(path) {
     await using directory = await open(path, 'r')

@@ -1,6 +1,7 @@
 import { PassThrough } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { describeError } from '@windlass/errors/describe-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Forecast } from '@windlass/interfaces/stream-status'
 import type { Logger } from '@windlass/service/logger'
 import type { ActiveModel } from '../models/active-model.ts'
@@ -52,8 +53,10 @@ export interface DetectorOptions {
   readonly hasOwnAddresses?: boolean
   /** Reads the balances and views of monitors, for each source that is a node. */
   readonly readings?: readonly ChainReadings[]
-  /** The callback runs before a commit, to store all scores: committed transactions are not delivered again. */
+  /** The callback runs before a commit, to store all results: committed transactions are not delivered again. */
   readonly beforeCommit: () => Promise<void>
+  /** Returns whether too many undelivered alerts wait for the disk. */
+  readonly isOutboxFull: () => boolean
   readonly metrics: DetectorMetrics
   readonly logger: Logger
   readonly now: () => number
@@ -78,6 +81,9 @@ export class Detector {
   readonly #failures = new Map<Source, SourceFailure>()
   readonly #finished = new Set<Source>()
   readonly #analyses = new Map<Source, ChainAnalysis>()
+  readonly #commits = new Map<BatchCommits, Source>()
+  /** The sources whose histories are being restored for the first time. */
+  readonly #restoring: Set<Source>
   readonly #chainIds = new Map<string, number | undefined>()
   readonly #startedAtMs: number
   #interimModel: Promise<Model> | undefined
@@ -86,6 +92,7 @@ export class Detector {
     this.#startedAtMs = options.now()
     this.#options = options
     this.sources = options.sources.filter(options.isRead)
+    this.#restoring = new Set(this.sources.filter(({ kind }) => kind === 'node'))
     this.model = options.model
     this.sight = options.sight
     this.scorer = options.scorer
@@ -116,6 +123,17 @@ export class Detector {
     return histories
   }
 
+  /** Whether a stored history has yet to be restored, which keeps the process from answering for a while. */
+  get isRestoring(): boolean {
+    return this.#restoring.size > 0
+  }
+
+  /** Says that the disk keeps positions from being stored, in one sentence. */
+  get diskProblem(): string | undefined {
+    const fault = this.#commits.keys().find(({ diskFault }) => diskFault)?.diskFault
+    return fault && `${fault}: it delivers alerts from memory, and repeats them after a restart`
+  }
+
   /** Whether topics are only scored. */
   get areRulesOff(): boolean {
     const works = this.sources.map(workOf)
@@ -142,6 +160,9 @@ export class Detector {
 
   /** Returns why the monitors do not see the chain of a source, if so. */
   blindnessOf(source: Source): Source['state']['blind'] {
+    // The source cannot tell a pause of its reader from a node that stands still.
+    const [paused] = this.#commits.entries().find(([{ pause }, owner]) => owner === source && pause) ?? []
+    if (paused?.pause && source.kind !== 'blocks') return { ...paused.pause, fromHeight: source.state.height }
     const failure = this.failureOf(source)
     const isWaiting = failure === undefined && source.kind === 'node' && source.state.phase === 'waiting'
     if (isWaiting && this.#options.now() - this.#startedAtMs > toleratedStartMs)
@@ -222,14 +243,22 @@ export class Detector {
     this.#analyses.set(source, analysis)
     const onFailure = this.#reported('waiting for the history of the chain')
     const resume = () => retryUntilDone({ action: () => analysis.resume(), onFailure, signal })
-    if (source.kind === 'kafka') return this.#scoreAll(source, analysis, source.batches({ signal, resume }), signal)
+    if (source.kind === 'kafka') {
+      const resumeTopic = () => {
+        // A later assignment of partitions is no part of the start.
+        if (analysis.generation === 0) this.#restoring.add(source)
+        return resume().finally(() => this.#restoring.delete(source))
+      }
+      return this.#scoreAll(source, analysis, source.batches({ signal, resume: resumeTopic }), signal)
+    }
     if (source.kind === 'node') await resume()
     const blocks = this.seeder.alongside(source, await blocksOf(source), signal)
     const scored = this.#scoreAll(source, analysis, batchesOf(blocks), signal)
-    if (source.gapFiller === undefined) return scored
-    const ofGaps = this.#options.createGapAnalysis(source)
-    await retryUntilDone({ action: () => ofGaps.resume(), onFailure, signal })
-    await Promise.all([scored, this.#scoreAll(source, ofGaps, source.gapFiller.batches(signal), signal)])
+    const { gapFiller } = source
+    const ofGaps = gapFiller && this.#options.createGapAnalysis(source)
+    if (ofGaps) await retryUntilDone({ action: () => ofGaps.resume(), onFailure, signal })
+    this.#restoring.delete(source)
+    await Promise.all([scored, ofGaps && this.#scoreAll(source, ofGaps, gapFiller.batches(signal), signal)])
   }
 
   async #models(): Promise<readonly Model[]> {
@@ -244,15 +273,19 @@ export class Detector {
     batches: AsyncIterable<SourcedBatch>,
     signal: AbortSignal,
   ): Promise<void> {
-    const { scorer, beforeCommit, metrics, logger, now } = this.#options
+    const { scorer, beforeCommit, isOutboxFull, metrics, logger, now } = this.#options
     const onFailure = this.#reported('cannot store results at present')
-    const commits = new BatchCommits({ scorer, analysis, beforeCommit, onFailure, signal })
+    const commits = new BatchCommits({ scorer, analysis, beforeCommit, isOutboxFull, onFailure, now, signal })
+    this.#commits.set(commits, source)
+    const isNode = source.kind === 'node'
     let turnEndsMs = 0
     try {
-      for await (const batch of this.#isWatching ? withPauses(batches, summaryCheckMs) : batches) {
+      for await (const batch of this.#isWatching || isNode ? withPauses(batches, summaryCheckMs) : batches) {
         if (batch === undefined) {
           await scorer.publishSummaries(analysis.summaries.takeDue(0, now()), signal)
           await scorer.storeAnomalies().catch((error: unknown) => onFailure(error, { isRepeated: true }))
+          // A quiet chain may bring no block that would show that the disk has room again.
+          if (isNode) await commits.commitIfDue()
           continue
         }
         this.#noteChain(source, batch)
@@ -275,6 +308,8 @@ export class Detector {
       this.#failures.set(source, { error, atMs: now() })
       metrics.metric.sourceErrors.inc({ source: source.name })
       logger.error({ err: error, source: source.name }, 'stopped reading the source')
+    } finally {
+      this.#commits.delete(commits)
     }
   }
 
@@ -286,7 +321,8 @@ export class Detector {
       await scorer.storeAnomalies()
     }
     // The consumer has already left the group of a topic, so its last messages are delivered again.
-    if (source.kind !== 'kafka') await commits.flush()
+    // Whatever a failing store leaves uncommitted is read again at the next start.
+    if (source.kind !== 'kafka') await commits.flush().catch(mayFail())
     this.#finished.add(source)
     if (source.state.phase === 'done')
       logger.info({ source: source.name, transactions: scorer.transactionsScored(source.name) }, 'source finished')

@@ -4,8 +4,9 @@ import { mayFail } from '@windlass/errors/may-fail'
 import { z } from 'zod'
 import { hashSchema } from '../read/transactions/hex.ts'
 import type { AnomalyStore } from '../store/anomaly-store.ts'
+import { deliverySchema } from '../store/outbox.ts'
 import { type Anomaly, jsonOf } from '../store/scored-transaction.ts'
-import { deliverySchema, type Webhooks } from '../store/webhooks.ts'
+import type { Webhooks } from '../store/webhooks.ts'
 import { route, type ServerApp } from './requests.ts'
 
 const streamed = route('reader', 'Sends new alerts as server-sent events; Last-Event-ID continues after one', {

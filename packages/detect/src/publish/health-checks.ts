@@ -37,8 +37,8 @@ export function startupChecks({ model }: Detector): DegradableCheck[] {
 }
 
 /**
- * Passes if a model is loaded, and if every source and Redis have been available since the start: if not, the
- * configuration of this replica may be wrong.
+ * Passes if a model is loaded, the histories are restored, and every source and Redis have been available since the start: if
+ * not, the configuration of this replica may be wrong.
  */
 export function readyChecks(options: ReadyChecksOptions): DegradableCheck[] {
   const { detector, redis } = options
@@ -49,10 +49,17 @@ export function readyChecks(options: ReadyChecksOptions): DegradableCheck[] {
       summary: { name: `source ${index + 1}`, reason: sourceSummary(source, detector) },
     })),
     ...announcementChecks(detector),
+    ...restoreChecks(detector),
   ]
   if (redis === undefined) return checks
   const summary = { name: 'cache', reason: redis.phase === 'up' ? 'Redis answers' : 'Redis does not answer' }
   return [...checks, { ...cacheCheck(redis, options.nowMs), summary }]
+}
+
+/** Without monitors, a history is restored only once there is a model. */
+function restoreChecks({ isRestoring, model }: Detector): DegradableCheck[] {
+  const summary = { name: 'history', reason: 'The history of the chain is being restored' }
+  return isRestoring && model.current !== undefined ? [{ ...summary, state: 'fail', summary }] : []
 }
 
 /** Fails for a contract with `announces`, which would promise pages that cannot come. */

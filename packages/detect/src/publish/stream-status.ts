@@ -49,6 +49,7 @@ export async function streamStatus(
   ]
   const failedChecks = checks.filter(({ isDegraded }) => isDegraded)
   const found = [
+    ...condition('impaired', detector.diskProblem),
     ...failedChecks.flatMap(({ name, reason }) => condition('impaired', `${name}: ${reason}`)),
     ...sources.flatMap((source) => condition('source-blind', blindText(source), source.name)),
     ...detector.announcements.problems.flatMap((text) => condition('impaired', text)),

@@ -5,6 +5,7 @@ import { systemCode } from '@windlass/errors/describe-error'
 export class FileAlerts {
   readonly #path: string
   #keys = new Set<string>()
+  readonly #unsaved = new Set<string>()
 
   constructor(path: string) {
     this.#path = path
@@ -22,9 +23,20 @@ export class FileAlerts {
     return this.#keys.has(key)
   }
 
-  async add(key: string): Promise<void> {
-    // The line break comes first, so that a line which a crash has cut off cannot spoil the next one.
-    await appendFile(this.#path, `\n${key}`)
+  /** The keys that {@link save} has yet to write. */
+  get unsaved(): readonly string[] {
+    return [...this.#unsaved]
+  }
+
+  add(key: string): void {
     this.#keys.add(key)
+    this.#unsaved.add(key)
+  }
+
+  async save(keys: readonly string[]): Promise<void> {
+    if (keys.length === 0) return
+    // The line break comes first, so that a line which a crash has cut off cannot spoil the next one.
+    await appendFile(this.#path, keys.map((key) => `\n${key}`).join(''))
+    for (const key of keys) this.#unsaved.delete(key)
   }
 }

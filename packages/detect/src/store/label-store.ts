@@ -58,8 +58,11 @@ export class LabelStore {
     for (const label of z.array(labelSchema).parse(JSON.parse(former || '[]'))) store.#merge(label)
     const entries = entriesOf((await readIfPresent(store.#path))?.toString().split('\n') ?? [])
     for (const entry of entries) store.#merge(entry)
-    if (entries.length > 2 * store.#entries.size)
-      await writeAtomically({ path: store.#path, content: Buffer.from(textWith([...store.#entries.values()])) })
+    if (entries.length > 2 * store.#entries.size) {
+      const content = Buffer.from(textWith([...store.#entries.values()]))
+      // On a full disk, the longer file serves as well.
+      await writeAtomically({ path: store.#path, content }).catch(mayFail())
+    }
     return store
   }
 

@@ -17,13 +17,16 @@ interface KeepOptions {
 }
 
 interface KeptAnomalies extends AsyncDisposable {
-  /** Saves the alerts that must survive a crash. Their blocks are not read again after a commit, and the watcher may not have them yet. */
+  /**
+   * Saves the alerts that must survive a crash. Their blocks are not read again after a commit, and the watcher may not have them
+   * yet. Rejects if the file cannot be written.
+   */
   readonly saveMatches: () => Promise<void>
 }
 
 /**
  * Fills a store in memory with the anomalies that the last run saved, and saves them again when it is disposed. A file that cannot
- * be read or written is logged, and stops nothing.
+ * be read, or written at the start or the end, is logged and stops nothing.
  */
 export async function keepAcrossRestarts(
   store: AnomalyStore,
@@ -38,7 +41,7 @@ export async function keepAcrossRestarts(
     if (saved.format === format) await store.add(saved.anomalies.map(anomalyOf))
     // After a crash, the others would come back although they were cleared or their blocks have left the chain.
     written = undefined
-    await saveMatches()
+    await save(survivesCrash)
   }
   const write = async (isKept: (anomaly: Anomaly) => boolean) => {
     const { anomalies } = await store.list({ limit: Number.POSITIVE_INFINITY, skip: 0 })
@@ -52,7 +55,7 @@ export async function keepAcrossRestarts(
   }
   const save = (isKept: (anomaly: Anomaly) => boolean) =>
     inOrder(() => write(isKept)).catch((error) => logger.warn({ err: error, path }, 'cannot save the alerts'))
-  const saveMatches = () => save(survivesCrash)
+  const saveMatches = () => inOrder(() => write(survivesCrash))
   await load().catch((error) => logger.warn({ err: error, path }, 'cannot read the alerts of the last run'))
   return { saveMatches, [Symbol.asyncDispose]: () => save(() => true) }
 }

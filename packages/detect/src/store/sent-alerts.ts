@@ -2,7 +2,6 @@ import { readFile } from 'node:fs/promises'
 import { systemCode } from '@windlass/errors/describe-error'
 import { writeAtomically } from '@windlass/service/write-atomically'
 import { z } from 'zod'
-import { oneByOne } from '../read/waiting/wait.ts'
 import { scoredTransactionSchema } from './scored-transaction.ts'
 
 /** Many more than the alerts of the blocks that a reorganisation can undo. */
@@ -23,7 +22,7 @@ type SentAlert = z.output<typeof sentSchema>
 export class SentAlerts {
   all: readonly SentAlert[] = []
   readonly #path: string
-  readonly #inOrder = oneByOne()
+  #saved = this.all
 
   constructor(path: string) {
     this.#path = path
@@ -32,17 +31,21 @@ export class SentAlerts {
   async load(): Promise<void> {
     try {
       this.all = fileSchema.parse(JSON.parse(await readFile(this.#path, 'utf8'))).alerts
+      this.#saved = this.all
     } catch (error) {
       if (systemCode(error) !== 'ENOENT') throw error
     }
   }
 
   /** Adds an alert, or replaces the one with its ID. */
-  set(sent: SentAlert): Promise<void> {
-    return this.#inOrder(async () => {
-      const alerts = [...this.all.filter(({ id }) => id !== sent.id), sent].slice(-maxKept)
-      await writeAtomically({ path: this.#path, content: Buffer.from(JSON.stringify({ version: 1, alerts })) })
-      this.all = alerts
-    })
+  set(sent: SentAlert): void {
+    this.all = [...this.all.filter(({ id }) => id !== sent.id), sent].slice(-maxKept)
+  }
+
+  /** Writes a state of {@link all}, unless that was done. Calls must not overlap. */
+  async save(alerts: readonly SentAlert[]): Promise<void> {
+    if (alerts === this.#saved) return
+    await writeAtomically({ path: this.#path, content: Buffer.from(JSON.stringify({ version: 1, alerts })) })
+    this.#saved = alerts
   }
 }

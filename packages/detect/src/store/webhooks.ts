@@ -1,19 +1,13 @@
 import { createHash, createHmac } from 'node:crypto'
-import { mkdir, readdir, readFile } from 'node:fs/promises'
-import { join } from 'node:path'
 import { setTimeout as waitFor } from 'node:timers/promises'
-import { deleteOwn } from '@windlass/data/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
 import { mayFail } from '@windlass/errors/may-fail'
 import { type Choice, isAtLeast, isChosen } from '@windlass/interfaces/alert-choice'
 import { type TestOutcomes, toleratedRefusalMs } from '@windlass/interfaces/watcher-report'
 import type { Logger } from '@windlass/service/logger'
-import { writeAtomically } from '@windlass/service/write-atomically'
-import { z } from 'zod'
-import { FileAlerts } from './file-alerts.ts'
-import { type Anomaly, anomalyOf, jsonOf, scoredTransactionSchema } from './scored-transaction.ts'
-import { SentAlerts } from './sent-alerts.ts'
+import { type Delivery, Outbox } from './outbox.ts'
+import { type Anomaly, anomalyOf, jsonOf } from './scored-transaction.ts'
 import type { Severity } from './severity.ts'
 
 const firstDelayMs = 1_000
@@ -36,25 +30,6 @@ interface Webhook {
   readonly withdrawals?: boolean | undefined
 }
 
-export const deliverySchema = z.object({
-  /** The ID is the same for each attempt, so that a receiver can ignore duplicates. */
-  id: z.string().regex(/^[0-9a-f]{32}$/),
-  /** Digest of the webhook's URL, which may itself contain a key. */
-  target: z.string(),
-  /** The targets of all webhooks at the time of queuing. Any other webhook is new, and may replace this one. */
-  knownTargets: z.array(z.string()).optional(),
-  host: z.string(),
-  alert: scoredTransactionSchema,
-  /** For a withdrawal, the ID with which its alert was sent. */
-  withdraws: z.string().optional(),
-  attempts: z.int(),
-  dueAtMs: z.number(),
-  lastError: z.string().optional(),
-})
-
-/** An alert to be delivered to one webhook. */
-export type Delivery = z.output<typeof deliverySchema>
-
 export interface WebhooksOptions {
   readonly webhooks: readonly Webhook[]
   /** Stores undelivered alerts across restarts. */
@@ -67,37 +42,26 @@ export interface WebhooksOptions {
 
 /**
  * Sends alerts to webhooks, signed as standardwebhooks.com specifies. A failed request is retried with increasing
- * delays. When all attempts have failed, the delivery is kept in a list, from which it can be retried.
+ * delays. When all attempts have failed, the delivery is kept in a list, from which it can be retried. If the disk fails, alerts
+ * are delivered from memory.
  */
 export class Webhooks {
   readonly #options: WebhooksOptions
-  readonly #deliveries = new Map<string, Delivery>()
-  readonly #sent: SentAlerts
-  readonly #ofFiles: FileAlerts
+  readonly #outbox: Outbox
   readonly #byTarget: ReadonlyMap<string, Webhook>
   #wakeUp = Promise.withResolvers<void>()
 
   private constructor(options: WebhooksOptions) {
     this.#options = options
     this.#byTarget = new Map(options.webhooks.toReversed().map((webhook) => [digestOf(webhook.url), webhook]))
-    this.#sent = new SentAlerts(join(options.directory, 'sent-alerts'))
-    this.#ofFiles = new FileAlerts(join(options.directory, 'file-alerts-1'))
+    this.#outbox = new Outbox(options.directory)
   }
 
   static async open(options: WebhooksOptions): Promise<Webhooks> {
     const webhooks = new Webhooks(options)
-    await mkdir(options.directory, { recursive: true })
-    await webhooks.#sent.load()
-    await webhooks.#ofFiles.load()
-    for (const name of await readdir(options.directory)) {
-      if (!/\.(json|withdrawal)$/.test(name)) continue
-      const delivery = deliverySchema.parse(JSON.parse(await readFile(join(options.directory, name), 'utf8')))
-      webhooks.#deliveries.set(delivery.id, delivery)
-    }
+    await webhooks.#outbox.load()
     for (const delivery of webhooks.#pending.filter(({ target }) => !webhooks.#byTarget.has(target)))
-      await webhooks.#handOver(delivery).catch((error: unknown) => {
-        options.logger.warn({ err: error }, 'cannot pass a waiting alert to a new webhook before the next start')
-      })
+      await webhooks.#handOver(delivery)
     for (const target of webhooks.#byTarget.keys()) webhooks.#retryNow(target)
     return webhooks
   }
@@ -113,15 +77,16 @@ export class Webhooks {
       const id = index === successors.length - 1 ? delivery.id : digestOf(`${delivery.id} ${target}`)
       const queued = { id, target, host: new URL(url).host, alert }
       if (withdrawals && withdraws === undefined && alert.blockHash !== null)
-        await this.#sent.set({ ...queued, isWithdrawn: false })
-      await this.#queue({ ...queued, withdraws })
+        this.#outbox.sent.set({ ...queued, isWithdrawn: false })
+      this.#queue({ ...queued, withdraws })
+      await this.#trySave()
     }
   }
 
   get #pending(): Delivery[] {
     const isImportant = ({ monitors, severity, scoredAtMs }: Delivery['alert']) =>
       (monitors !== undefined || severity === 'critical') && this.#options.now() - scoredAtMs < importantRetryMs
-    return [...this.#deliveries.values()].filter(({ attempts, alert }) => attempts < maxAttempts || isImportant(alert))
+    return this.#outbox.deliveries.filter(({ attempts, alert }) => attempts < maxAttempts || isImportant(alert))
   }
 
   /** The webhooks that keep refusing alerts, each in one sentence. */
@@ -141,21 +106,36 @@ export class Webhooks {
 
   /** Deliveries of which all attempts failed, oldest first. */
   get failed(): readonly Delivery[] {
-    return [...this.#deliveries.values()].filter(({ attempts }) => attempts >= maxAttempts)
+    return this.#outbox.deliveries.filter(({ attempts }) => attempts >= maxAttempts)
   }
 
-  /** Queues alerts. Returns once they are on disk, so that none is lost. */
+  /** Whether so many deliveries wait only in memory that the sources have to pause. */
+  get isFull(): boolean {
+    return this.#outbox.isFull
+  }
+
+  /** Returns once every undelivered alert is on disk. Rejects while the disk fails; then call again. */
+  save(): Promise<void> {
+    return this.#outbox.save()
+  }
+
+  /** Queues alerts. They survive a crash once {@link save} has returned. */
   async add(alerts: readonly Anomaly[]): Promise<void> {
     const { webhooks, fileSources } = this.#options
     for (const alert of alerts)
       for (const { url, withdrawals } of webhooks.filter((webhook) => wants(webhook, alert))) {
         const target = digestOf(url)
         const fileKey = fileSources?.has(alert.source) ? digestOf(`${target} ${alert.transaction.hash}`) : undefined
-        if (fileKey !== undefined && this.#ofFiles.has(fileKey)) continue
+        if (fileKey !== undefined && this.#outbox.ofFiles.has(fileKey)) continue
         const queued = { id: this.#idOf(target, alert), target, host: new URL(url).host, alert: jsonOf(alert) }
-        if (withdrawals && alert.blockHash !== null) await this.#sent.set({ ...queued, isWithdrawn: false })
-        if (!this.#deliveries.has(queued.id)) await this.#queue(queued)
-        if (fileKey !== undefined) await this.#ofFiles.add(fileKey)
+        if (withdrawals && alert.blockHash !== null) {
+          this.#outbox.sent.set({ ...queued, isWithdrawn: false })
+          // An alert that is delivered after a crash must still be withdrawn.
+          await this.#trySave()
+        }
+        if (!this.#outbox.has(queued.id)) this.#queue(queued)
+        if (fileKey !== undefined) this.#outbox.ofFiles.add(fileKey)
+        await this.#trySave()
       }
     this.#wake()
   }
@@ -178,14 +158,15 @@ export class Webhooks {
   /** Queues a withdrawal of each alert that a reorganisation has undone, for the webhooks that want them. */
   async withdraw(isUndone: (alert: Delivery['alert']) => boolean): Promise<void> {
     const { webhooks } = this.#options
-    for (const sent of this.#sent.all) {
+    for (const sent of this.#outbox.sent.all) {
       const { isWithdrawn, id, target, host, alert } = sent
       if (isWithdrawn || !isUndone(alert)) continue
       if (!webhooks.some(({ url, withdrawals }) => withdrawals && digestOf(url) === target)) continue
       // The alert must not arrive after its withdrawal. An attempt that seemed to fail may still have reached the receiver.
-      this.#remove({ id })
-      await this.#queue({ id: digestOf(`withdraw ${id}`), withdraws: id, target, host, alert })
-      await this.#sent.set({ ...sent, isWithdrawn: true })
+      this.#outbox.remove(id)
+      this.#queue({ id: digestOf(`withdraw ${id}`), withdraws: id, target, host, alert })
+      this.#outbox.sent.set({ ...sent, isWithdrawn: true })
+      await this.#trySave()
       this.#wake()
     }
   }
@@ -194,7 +175,7 @@ export class Webhooks {
   #idOf(target: string, alert: Anomaly): string {
     const { severity, detector, monitors, amounts, addresses, summary } = alert
     const { hash } = alert.transaction
-    const withdrawn = this.#sent.all.findLast(
+    const withdrawn = this.#outbox.sent.all.findLast(
       (one) => one.isWithdrawn && one.target === target && one.alert.hash === hash,
     )
     const content = [target, hash, severity, detector, monitors, amounts, addresses, withdrawn?.id]
@@ -213,7 +194,8 @@ export class Webhooks {
         hint: 'List the failed deliveries to see their IDs.',
       })
     const retried = { ...delivery, attempts: 0, dueAtMs: this.#options.now() }
-    await this.#store(retried)
+    this.#outbox.set(retried)
+    await this.#trySave()
     this.#wake()
     return retried
   }
@@ -230,7 +212,7 @@ export class Webhooks {
 
   /** Delivers queued alerts until `signal` aborts, to each webhook by itself, so that one that hangs delays no other. */
   async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
-    const targets = new Set([...this.#byTarget.keys(), ...this.#deliveries.values().map(({ target }) => target)])
+    const targets = new Set([...this.#byTarget.keys(), ...this.#outbox.deliveries.map(({ target }) => target)])
     await Promise.all([...targets].map((target) => this.#keepDelivering(target, signal)))
   }
 
@@ -255,39 +237,28 @@ export class Webhooks {
     try {
       if (webhook === undefined) throw new Error('the webhook is no longer configured')
       await send(webhook, delivery, Math.floor(now() / 1000))
-      this.#remove(delivery)
+      this.#outbox.remove(delivery.id)
     } catch (error) {
       // It was withdrawn meanwhile.
-      if (!this.#deliveries.has(delivery.id)) return
+      if (!this.#outbox.has(delivery.id)) return
       const attempts = delivery.attempts + 1
       const lastError = reasonOf(error)
       const dueAtMs = now() + Math.min(firstDelayMs * 2 ** (attempts - 1), maxDelayMs)
-      const next = { ...delivery, attempts, dueAtMs, lastError }
-      // If the disk is full, it still holds the previous state, from which a restart continues.
-      await this.#store(next).catch(() => this.#deliveries.set(next.id, next))
+      this.#outbox.set({ ...delivery, attempts, dueAtMs, lastError })
+      await this.#trySave()
       const facts = { host: delivery.host, transaction: delivery.alert.hash, attempts, reason: lastError }
       if (attempts === 1 || attempts === maxAttempts) logger.warn(facts, 'cannot deliver an alert')
     }
   }
 
-  /** Earlier versions (up to format 4) would send every `.json` file as an alert. */
-  #pathOf({ id, withdraws }: Pick<Delivery, 'id' | 'withdraws'>): string {
-    return join(this.#options.directory, `${id}.${withdraws === undefined ? 'json' : 'withdrawal'}`)
-  }
-
-  #remove(delivery: Pick<Delivery, 'id' | 'withdraws'>): void {
-    if (this.#deliveries.delete(delivery.id)) deleteOwn(this.#pathOf(delivery))
-  }
-
-  #queue(delivery: Omit<Delivery, 'attempts' | 'dueAtMs'>): Promise<void> {
+  #queue(delivery: Omit<Delivery, 'attempts' | 'dueAtMs'>): void {
     const knownTargets = [...this.#byTarget.keys()]
-    return this.#store({ ...delivery, knownTargets, attempts: 0, dueAtMs: this.#options.now() })
+    this.#outbox.set({ ...delivery, knownTargets, attempts: 0, dueAtMs: this.#options.now() })
   }
 
-  async #store(delivery: Delivery): Promise<void> {
-    const path = this.#pathOf(delivery)
-    await writeAtomically({ path, content: Buffer.from(JSON.stringify(delivery)) })
-    this.#deliveries.set(delivery.id, delivery)
+  /** A failure delays no alert. It recurs in {@link save}, and so keeps the position of the source from advancing. */
+  #trySave(): Promise<void> {
+    return this.save().catch(mayFail())
   }
 }
 

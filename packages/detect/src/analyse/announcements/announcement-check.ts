@@ -58,19 +58,17 @@ export class AnnouncementCheck {
   async start(source: Source, signal: AbortSignal): Promise<void> {
     const { kind, name } = source
     if (kind === 'blocks' || workOf(source) === 'scoring') return
-    const since = untilDone(() => this.#updateSince(this.#options.snapshots[kind], name), signal)
+    const [snapshots, record] = [this.#options.snapshots[kind], `${name}-announcing`]
+    const loaded = untilDone(async () => Buffer.from((await snapshots.load(record)) ?? '{}').toString(), signal)
+    const since = loaded.then((text) => (text === undefined ? undefined : this.#sinceAfter(parseSince(text))))
     this.#since.set(source, since)
-    await since
+    const text = JSON.stringify(Object.fromEntries((await since) ?? []))
+    // Blocks do not wait for this, because the disk may be full.
+    if (text !== (await loaded)) await untilDone(() => snapshots.save(record, Buffer.from(text)), signal)
   }
 
-  async #updateSince(snapshots: SnapshotStore, source: string): Promise<ReadonlyMap<string, number>> {
-    const name = `${source}-announcing`
-    const storedText = Buffer.from((await snapshots.load(name)) ?? '{}').toString()
-    const stored = parseSince(storedText)
-    const since = new Map(this.wallets.map(({ address }) => [address, stored[address] ?? this.#startSeconds]))
-    const text = JSON.stringify(Object.fromEntries(since))
-    if (text !== storedText) await snapshots.save(name, Buffer.from(text))
-    return since
+  #sinceAfter(stored: Since): ReadonlyMap<string, number> {
+    return new Map(this.wallets.map(({ address }) => [address, stored[address] ?? this.#startSeconds]))
   }
 
   /** Asks the nodes of a source which of the wallets are contracts, until one answers. It never rejects. */
