@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -138,6 +138,19 @@ describe('a component of kind chart', () => {
     expect((await ends('check')).stdout).toContain('no password')
     const checked = await ends('check', '--strict', '--set-string', 'password=hunter2,mode=fast')
     expect(checked.exitCode, checked.stdout).toBe(exitCode.done)
+  })
+
+  test('gets a component of its own beside another chart in `init`', async () => {
+    await cp(join(directory, 'store'), join(directory, 'other'), { recursive: true })
+    const ends = (...words: string[]) => run(words, { environment: { KUBECONFIG: join(directory, 'none') } })
+    const init = ['init', '--from', 'store,other', '--set', 'mode=fast']
+    expect((await ends(...init)).stderr).toContain('Two of these charts are named store')
+    await writeFile(join(directory, 'other/Chart.yaml'), 'apiVersion: v2\nname: other\nversion: 1.0.0\n')
+    expect((await ends(...init, '--release', 'shop')).stderr).toContain('which of these charts')
+    expect(await ends(...init, '--namespace', 'shop')).toMatchObject({ exitCode: exitCode.done })
+    expect(await readFile(join(directory, 'windlass.yaml'), 'utf8')).toMatch(
+      /^name: shop\ncomponents:\n {2}store:\n.*chart: .\/store\n.* {2}other:\n.*chart: .\/other\n/ms,
+    )
   })
 
   test('is rendered for the version and the API versions of the cluster', async () => {

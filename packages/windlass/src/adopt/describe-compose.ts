@@ -57,7 +57,7 @@ export async function describeCompose(
     chains: chains.length > 0 ? Object.fromEntries(chains) : undefined,
   }
   return {
-    text: `# yaml-language-server: $schema=windlass.schema.json\n${yamlOf({ name: named?.name, components: { compose: component } }, reached)}`,
+    text: `# yaml-language-server: $schema=windlass.schema.json\n${yamlOf({ name: named?.name, components: { compose: component } }, { compose: reached })}`,
     remarks: [
       `Found ${containers.length} ${containers.length === 1 ? 'container' : 'containers'}. Add \`profiles\` if you use any.`,
       ...chains.map(

@@ -26,13 +26,13 @@ export interface DescribedSource {
 }
 
 export interface SourceChoice {
-  /** Absolute paths of manifests and kustomize trees, or that of one chart. */
+  /** Absolute paths of manifests and kustomize trees, or of charts. */
   readonly paths: readonly string[]
   /** Folder of the stack file. */
   readonly directory: string
   readonly namespace?: string | undefined
   /**
-   * For a chart, `release` is the name of the Helm release, and `values` are the absolute paths of its values files.
+   * For a single chart, `release` is the name of the Helm release, and `values` are the absolute paths of its values files.
    */
   readonly release?: string | undefined
   readonly values: readonly string[]
@@ -41,19 +41,19 @@ export interface SourceChoice {
   readonly signal: AbortSignal
 }
 
-/** Describes manifests, kustomize trees or a chart, with the nodes in them. Throws `STACK_INVALID` if they are unreadable. */
+/** Describes manifests, kustomize trees or charts, with the nodes in them. Throws `STACK_INVALID` if they are unreadable. */
 export async function describeSource(choice: SourceChoice): Promise<DescribedSource> {
   const { paths, directory, setArguments = [], signal } = choice
   const near = (path: string) => relative(directory, path) || '.'
-  const [first = directory] = paths
-  const folder = basename(first) === 'Chart.yaml' ? dirname(first) : first
-  const isChart = paths.length === 1 && (folder.endsWith('.tgz') || existsSync(join(folder, 'Chart.yaml')))
-  if (!isChart && setArguments.length > 0)
-    throw usageError('--set and --set-string are for a chart, and these files are none.', 'Leave them out.')
+  const charts = paths.flatMap((path) => chartAt(path) ?? [])
+  const isChart = charts.length > 0
+  checkChartChoice(choice, charts)
   const place = await currentPlace(signal)
-  const { name, component, objects } = isChart
-    ? await chartOf(folder, { ...choice, namespace: choice.namespace ?? place.namespace }, near)
-    : await manifestsOf(choice, near)
+  const forCharts = { ...choice, namespace: choice.namespace ?? place.namespace }
+  const sources = isChart
+    ? await Promise.all(charts.map((chart) => chartOf(chart, forCharts, near)))
+    : [await manifestsOf(choice, near)]
+  const objects = sources.flatMap((source): readonly ChartObject[] => source.objects)
   const named = [
     ...Map.groupBy(
       objects.flatMap((object) => namespaceOfObject(object) ?? []),
@@ -64,10 +64,19 @@ export async function describeSource(choice: SourceChoice): Promise<DescribedSou
     .map(([namespace]) => namespace)
   const declared = objects.find(({ kind }) => kind === 'Namespace')?.metadata.name
   const namespace = choice.namespace ?? named[0] ?? declared ?? place.namespace
-  const { chains, remarks } = chainsIn(objects)
+  const parts = sources.map((source) => ({ ...source, name: nameOf(source.name), ...chainsIn(source.objects) }))
+  const twin = parts.find(({ name }, index) => parts.findIndex((one) => one.name === name) < index)
+  if (twin) throw usageError(`Two of these charts are named ${twin.name}.`, 'Name one, and add the other to the file.')
+  const remarks = parts.flatMap((part) => part.remarks)
+  const isNamedBySource = namespace === 'default' || charts.length === 1
   const stack = {
-    name: nameOf(isChart || namespace === 'default' ? name : namespace),
-    components: { [nameOf(name)]: Object.keys(chains).length === 0 ? component : { ...component, chains } },
+    name: isNamedBySource ? parts[0]?.name : nameOf(namespace),
+    components: Object.fromEntries(
+      parts.map(({ name, component, chains }) => [
+        name,
+        Object.keys(chains).length === 0 ? component : { ...component, chains },
+      ]),
+    ),
     environments: {
       production: {
         target: { kubernetes: { context: place.context, namespace } },
@@ -75,9 +84,10 @@ export async function describeSource(choice: SourceChoice): Promise<DescribedSou
       },
     },
   }
+  const reached = Object.fromEntries(parts.map((part) => [part.name, routedServicesIn(part.objects)]))
   const others = named.filter((other) => other !== namespace)
   return {
-    text: `# yaml-language-server: $schema=windlass.schema.json\n${yamlOf(stack, routedServicesIn(objects))}`,
+    text: `# yaml-language-server: $schema=windlass.schema.json\n${yamlOf(stack, reached)}`,
     remarks: [
       `Found ${objects.length} objects. Check the context (${place.context}) and the namespace (${namespace}).`,
       ...(isChart
@@ -86,13 +96,38 @@ export async function describeSource(choice: SourceChoice): Promise<DescribedSou
       ...(setArguments.length > 0
         ? ['The values of --set are not in the file. Pass them to `check`, `plan` and `deploy` too.']
         : []),
-      ...remarks,
+      ...(remarks.length > 0
+        ? remarks
+        : ['No image of a known node was found. Name the StatefulSets of nodes under `chains`.']),
       ...migrationHints(databaseClientsIn(objects)),
       ...(others.length === 0
         ? []
         : [`An environment has one namespace: leave out the files for ${others.join(', ')}.`]),
     ],
   }
+}
+
+function chartAt(path: string): string | undefined {
+  const folder = basename(path) === 'Chart.yaml' ? dirname(path) : path
+  return folder.endsWith('.tgz') || existsSync(join(folder, 'Chart.yaml')) ? folder : undefined
+}
+
+function checkChartChoice(
+  { paths, release, values, setArguments = [] }: SourceChoice,
+  charts: readonly string[],
+): void {
+  if (charts.length === 0 && setArguments.length > 0)
+    throw usageError('--set and --set-string are for a chart, and these files are none.', 'Leave them out.')
+  if (charts.length > 0 && charts.length < paths.length)
+    throw usageError(
+      'Charts cannot be combined with other files.',
+      'Name the charts alone, and add a component of the kind `manifests` to the file.',
+    )
+  if (charts.length > 1 && (release !== undefined || values.length > 0))
+    throw usageError(
+      '--release and --values do not say which of these charts they are for.',
+      'Leave them out, and set `releaseName` and `valuesFiles` of each component in the file.',
+    )
 }
 
 type Near = (path: string) => string
@@ -192,8 +227,6 @@ function chainsIn(objects: readonly ChartObject[]) {
     remarks.push(`${name} runs ${image}, and gets the gates of a chain. Set its \`blockSeconds\`${quorum}.`)
     if (node.facts === 'cometbft') remarks.push(lastVoteRemark(name, false))
   }
-  if (found.length === 0)
-    remarks.push('No image of a known node was found. Name the StatefulSets of nodes under `chains`.')
   return { chains, remarks }
 }
 
@@ -219,18 +252,18 @@ function nameOf(text: string): string {
 }
 
 /**
- * Writes a stack of one component as YAML, in which the settings of a chain and of the environment take one line each. The component
- * ends with a commented check for each of the services that clients reach.
+ * Writes a stack as YAML, in which the settings of a chain and of the environment take one line each. A component
+ * ends with a commented check for each of its services that clients reach.
  */
-export function yamlOf(stack: object, reachedServices: readonly string[]): string {
+export function yamlOf(stack: object, reachedServices: Readonly<Record<string, readonly string[]>>): string {
   const document = new Document(stack)
   visit(document, {
     Pair(_, { key, value }, path) {
       const parent = String(valueAt(path.at(-2), ['key']))
       if (parent === 'chains' || ['target', 'rules'].includes(String(key)))
         Object.assign(value as object, { flow: true })
-      if (parent === 'components' && isMap(value) && reachedServices.length > 0)
-        value.comment = commentedChecks(reachedServices)
+      const services = (parent === 'components' && reachedServices[String(key)]) || []
+      if (isMap(value) && services.length > 0) value.comment = commentedChecks(services)
     },
   })
   return document.toString({ lineWidth: 0 })
