@@ -29,8 +29,11 @@ function directoryState(path: string): DataState {
 }
 
 function volumeState(runtime: ContainerRuntime, name: string): DataState {
-  const path = askRuntime(runtime, ['volume', 'inspect', '--format', '{{.Mountpoint}}', name])
-  // The files may be in a virtual machine, or readable only by root. Other drivers mount them only for a container.
-  if (path) return existsSync(path) && directoryState(path) === 'filled' ? 'filled' : 'present'
-  return askRuntime(runtime, ['volume', 'ls', '--quiet']) === undefined ? 'unknown' : 'missing'
+  const inspect = (format: string) => askRuntime(runtime, ['volume', 'inspect', '--format', format, name])
+  const path = inspect('{{.Mountpoint}}')
+  if (!path) return askRuntime(runtime, ['volume', 'ls', '--quiet']) === undefined ? 'unknown' : 'missing'
+  // The files may be in a virtual machine, or readable only by root.
+  const state = existsSync(path) ? directoryState(path) : 'present'
+  // Other drivers, and the options of a network share, mount them only for a container.
+  return state === 'empty' && inspect('{{.Driver}} {{len .Options}}') !== 'local 0' ? 'present' : state
 }

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util'
 import { variableOfKey } from '@windlass/interfaces/process-environment'
 import { maySign } from '@windlass/interfaces/signing'
 import { type StoredComponent, storedStack } from '@windlass/stack/stored-stack'
@@ -79,7 +80,10 @@ function leftData(holder: Holder, situation: Situation, wanted: DescribedRelease
   if (!gained.some((claim) => claim.kind === 'anonymous-volume' || isVacant(situation, claim))) return []
   const earlier = storedStack(lastDeployed(situation.releases ?? [])?.description).components
   return predecessorsOf(holder, situation, wanted).flatMap((other) => {
-    const files = situation.observation.leftFiles?.[other.resource]
+    const isSame =
+      other.id === holder.id ||
+      mayBeSameProgram(earlier[other.component], storedStack(wanted.description).components[holder.component])
+    const files = isSame ? situation.observation.leftFiles?.[other.resource] : undefined
     const places = [claimsInWords(leftClaims(other, situation)), files].filter(Boolean)
     if (places.length === 0 || maySign(other.signs)) return []
     const isRenamed = other.component !== holder.component
@@ -90,6 +94,11 @@ function leftData(holder: Holder, situation: Situation, wanted: DescribedRelease
         : 'Keep the former volume or path, or copy the data to the new one first.',
     }
   })
+}
+
+/** A service from another directory and with another command does not miss the files beside the code of a removed one. */
+function mayBeSameProgram(one: StoredComponent | undefined, other: StoredComponent | undefined): boolean {
+  return one?.directory === other?.directory || isDeepStrictEqual(one?.run, other?.run)
 }
 
 /** Returns the earlier version of a workload. For a new one, it returns those of its kind that the release removes. */
