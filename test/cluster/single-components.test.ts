@@ -38,12 +38,17 @@ test('a rollback keeps replicas, volume sizes and secrets, and gets a removed se
 
   place.write({ api: { replicas: 2 }, store: { storage: { size: '24Mi' } } })
   expect((await place.ends(0, 'plan')).stdout).toMatch(/1 component changes.*api changes without restarting/s)
+
+  await kubectl(place.namespace, 'scale', 'deployment/tested-api', '--replicas=1')
+  await place.ends(0, 'rollback', '2')
+  expect(await read('deployment/tested-api', '.spec.replicas')).toBe('1')
 })
 
 const template = `apiVersion: apps/v1
 kind: Deployment
 metadata: { name: {{ .Release.Name }} }
 spec:
+  replicas: 1
   selector: { matchLabels: { app: {{ .Release.Name }} } }
   template:
     metadata: { labels: { app: {{ .Release.Name }} } }
@@ -86,4 +91,9 @@ test('a chart among several is deployed and rolled back alone, also beside a can
   expect(await versions()).toBe('1 2')
   write(1, 2)
   expect((await place.ends(0, 'plan')).stdout).toContain('Nothing to do')
+
+  await kubectl(place.namespace, 'scale', 'deployment/shop', '--replicas=2')
+  await place.ends(0, 'rollback', '--component', 'shop')
+  expect(await versions()).toBe('1 1')
+  expect(await kubectl(place.namespace, 'get', 'deployment/shop', '-o', 'jsonpath={.spec.replicas}')).toBe('2')
 })

@@ -190,6 +190,7 @@ test.for([
 
   const refused = await place.run(['rollback', '--yes'])
   expect(refused).toMatchObject({ exitCode: 1, stderr: expect.stringMatching(/will probably fail.*--restore/s) })
+  expect((await place.run(['rollback', '--component', 'api', '--yes'])).stderr).toContain('will probably fail')
   expect(await query()).toBe(200)
 
   for (const command of commands) await place.run(command.split(' '))

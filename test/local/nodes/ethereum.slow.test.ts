@@ -117,7 +117,8 @@ test('a key moves with its history, and only after it has stopped signing', asyn
   writeStack(place, { replicas: 1 }, { second })
   await place.done(['deploy'])
   expect(place.read('home/data/second-0/signed')).toBe('1 with one\n1 with two\n')
-  expect((await place.run(['rollback', '1'])).stderr).toContain('WINDLASS_KEY_SIGNS')
+  for (const only of [[], ['--component', 'first']])
+    expect((await place.run(['rollback', '1', ...only])).stderr).toContain('WINDLASS_KEY_SIGNS')
 
   place.write(`keys/${key}.json`, JSON.stringify({ pubkey: 'ab'.repeat(48) }))
   writeStack(place, { replicas: 1 }, { second: first })

@@ -1,10 +1,9 @@
-import { maySign } from '@windlass/interfaces/signing'
 import { nameIn, namesIn } from '@windlass/stack/former-name'
 import { withSizesOf } from '@windlass/stack/sizes'
 import { componentsAsStored, storedStack } from '@windlass/stack/stored-stack'
-import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
+import type { DescribedRelease } from '@windlass/target/holders-of'
 import type { Rendered, Resource } from '@windlass/target/resource'
-import { identityOf, isKind } from '@windlass/target/resource-id'
+import { identityOf } from '@windlass/target/resource-id'
 import {
   type ComponentChange,
   componentChange,
@@ -13,12 +12,13 @@ import {
   resourcesOf,
 } from '../records/component-state.ts'
 import { isBroken } from '../records/failed-checks.ts'
-import { presentRelease, withComponentsOf, withSettingsOf } from '../records/present-release.ts'
+import { withComponentsOf, withSettingsOf } from '../records/present-release.ts'
 import type { Release } from '../records/release.ts'
 import { hasFailed, type RollbackChoice } from '../records/rollback-destination.ts'
 import { type Render, redescribed, relinked } from './redescribe.ts'
 import type { WantedRelease } from './release/release-context.ts'
 import { returnTo } from './release-intent.ts'
+import { ReplicasByHand } from './replicas-by-hand.ts'
 
 /** What a rollback needs from the renderer and from its target. */
 export interface RollbackTools {
@@ -50,16 +50,18 @@ export async function rollbackState(
   const only = choice.only && choice.present && { names: choice.only, present: choice.present }
   const names = only ? withBuilds(only.names, only.present, destination) : componentNames(destination)
   const base = only ? withSettingsOf(destination.description, only.present.description, names) : destination.description
+  const byHand = new ReplicasByHand(choice)
   const description = names.reduce((stack, name) => {
     const source = inForce({ choice, destination, name }, ({ sizes }) => sizes.length > 0)
-    const sized = withKeptSizes(stack, name, source, replicasByHand(choice, source.name))
+    const sized = withKeptSizes(stack, name, source, byHand.ofService(source.name))
     return sized === stack || tools.isValid(sized) ? sized : stack
   }, base)
 
   const returned = await redescribed(destination, description, tools.render)
   const parts = [...new Set([destination, only?.present ?? []].flat().flatMap((release) => partsOf(release, names)))]
   const mixed = only ? withComponentsOf(returned, await othersOf(only.present, description, tools), parts) : returned
-  const resources = await withKeptSecrets({ description, rendered: mixed }, { choice, destination, names }, tools)
+  const withSecrets = await withKeptSecrets({ description, rendered: mixed }, { choice, destination, names }, tools)
+  const resources = withSecrets.map((one) => (names.includes(one.component) ? byHand.inManifest(one) : one))
   const known = [only?.present ?? [], choice.releases.toReversed()].flat().flatMap(({ rendered }) => rendered.resources)
   const isExact = mixed === destination.rendered && resources.every((one, index) => one === mixed.resources[index])
   const state = { description, rendered: isExact ? mixed : relinked({ ...mixed, resources }, known) }
@@ -114,17 +116,6 @@ function inForce(
   })
   const release = found ?? destination
   return { release, name: nameAt(release) ?? name }
-}
-
-/** Returns the replicas of a stateless service that was scaled up outside Windlass, as with `kubectl scale`. */
-function replicasByHand({ releases, observation }: RollbackChoice, name: string): number | undefined {
-  const present = observation && presentRelease(releases, observation)
-  const { kind, replicas = 0, autoscaling } = storedStack(present?.description).components[name] ?? {}
-  if (present === undefined || kind !== 'service' || autoscaling !== undefined) return undefined
-  if (holdersOf(present).some(({ component, signs }) => component === name && maySign(signs))) return undefined
-  const observed = observation?.resources.find(({ id, component }) => component === name && isKind(id, 'Deployment'))
-  const desired = observed?.desiredReplicas ?? 0
-  return desired > replicas ? desired : undefined
 }
 
 function withKeptSizes(

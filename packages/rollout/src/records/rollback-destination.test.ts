@@ -9,7 +9,7 @@ const failure = withFailedCheckLines(undefined, [{ name: '/items', what: '/items
 /** Builds deployed releases of one service, each with a new image. */
 function historyOf(states: readonly ('works' | 'broken')[], described: object = {}): Release[] {
   return states.map((state, index) => ({
-    ...signingStack([{ name: 'api', image: `api:${index}`, described }]),
+    ...signingStack([{ name: 'api', image: `api:${index}`, described: { image: `api:${index}`, ...described } }]),
     number: index + 1,
     status: 'deployed',
     intent: { kind: 'deploy' },
@@ -29,6 +29,15 @@ test('a rollback names only the broken releases that it skips', () => {
     [3, 4].map((number) => `Release ${number} is known to be broken: /items answers 500. The rollback skips it.`),
   )
   expect(brokenReleaseWarnings({ releases, number: 2 }, destination)).toEqual([])
+})
+
+test('a single component skips broken releases too, but not past a migration', () => {
+  const choiceOf = (releases: Release[]) => ({ releases, only: ['api'], present: releases.at(-1) })
+  expect(rollbackDestination(choiceOf(historyOf(['works', 'broken', 'works']))).number).toBe(1)
+  const migrated = historyOf(['works', 'broken', 'works'], { migrates: true })
+  expect(() => rollbackDestination(choiceOf(migrated))).toThrow(
+    expect.objectContaining({ hint: expect.stringContaining('`windlass rollback 1 --component api`') }),
+  )
 })
 
 test('only the user may go back past a migration', () => {

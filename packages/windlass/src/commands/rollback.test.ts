@@ -47,8 +47,8 @@ async function silentChain(): Promise<CommandContext> {
 test('a rollback does not change the rules of a chain whose height is unknown, unless the risk is accepted', async () => {
   const context = await silentChain()
   const flags = { release: 1, dryRun: true, emergency: false, forceConflicts: false }
-  for (const emergency of [false, true])
-    await expect(rollback({ ...flags, emergency, acceptConsensusRisk: false }, context)).rejects.toMatchObject({
+  for (const mode of [{}, { emergency: true }, { component: ['node'] }])
+    await expect(rollback({ ...flags, ...mode, acceptConsensusRisk: false }, context)).rejects.toMatchObject({
       code: 'WINDLASS_HEAD_UNKNOWN',
     })
   await expect(rollback({ ...flags, acceptConsensusRisk: true }, context)).resolves.toMatchObject({ exitCode: 0 })

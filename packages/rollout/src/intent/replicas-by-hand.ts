@@ -1,0 +1,60 @@
+import { maySign } from '@windlass/interfaces/signing'
+import { storedStack } from '@windlass/stack/stored-stack'
+import { digestOf } from '@windlass/target/canonical-json'
+import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
+import { scalingOf } from '@windlass/target/object-traits'
+import type { Resource } from '@windlass/target/resource'
+import { objectBody } from '@windlass/target/resource-body'
+import { isKind } from '@windlass/target/resource-id'
+import { presentRelease } from '../records/present-release.ts'
+import type { RollbackChoice } from '../records/rollback-destination.ts'
+
+/** Knows the Deployments that were scaled outside Windlass, as with `kubectl scale`. One that may sign, or has no pod, does not count. */
+export class ReplicasByHand {
+  readonly #observation: RollbackChoice['observation']
+  readonly #present: DescribedRelease | undefined
+
+  constructor({ releases, observation }: RollbackChoice) {
+    this.#observation = observation
+    this.#present = observation && presentRelease(releases, observation)
+  }
+
+  /** Returns the replicas of a component of the kind `service`, if they were set by hand. */
+  ofService(name: string): number | undefined {
+    if (this.#settingsOf(name)?.kind !== 'service') return undefined
+    const deployments = this.#deploymentsOf(name)
+    return deployments.length === 1 ? this.#replicasOf(deployments[0]) : undefined
+  }
+
+  /** Gives a Deployment of a chart or of manifests the replicas that were set by hand. */
+  inManifest(resource: Resource): Resource {
+    const { id, component } = resource
+    if (!['chart', 'manifests'].includes(this.#settingsOf(component)?.kind ?? '')) return resource
+    const replicas = this.#replicasOf(this.#deploymentsOf(component).find((one) => one.id === id))
+    const described = scalingOf(resource.body).replicas
+    if (replicas === undefined || described === undefined || replicas === described) return resource
+    const object = objectBody(resource.body)
+    const body = { ...object, spec: { ...object.spec, replicas } }
+    return { ...resource, body, digest: digestOf(body) }
+  }
+
+  #settingsOf(name: string) {
+    return storedStack(this.#present?.description).components[name]
+  }
+
+  #deploymentsOf(name: string): readonly Resource[] {
+    const present = this.#present
+    if (
+      present === undefined ||
+      holdersOf(present).some(({ component, signs }) => component === name && maySign(signs))
+    )
+      return []
+    return present.rendered.resources.filter(({ id, component }) => component === name && isKind(id, 'Deployment'))
+  }
+
+  #replicasOf(deployment: Resource | undefined): number | undefined {
+    const described = deployment && scalingOf(deployment.body).replicas
+    const desired = this.#observation?.resources.find(({ id }) => id === deployment?.id)?.desiredReplicas
+    return described !== undefined && desired && desired !== described ? desired : undefined
+  }
+}
