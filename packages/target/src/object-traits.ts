@@ -9,7 +9,10 @@ interface Controller {
   readonly spec?: {
     readonly replicas?: number
     readonly paused?: boolean
-    readonly updateStrategy?: { readonly type?: string; readonly rollingUpdate?: { readonly partition?: number } }
+    readonly updateStrategy?: {
+      readonly type?: string
+      readonly rollingUpdate?: { readonly partition?: number; readonly maxUnavailable?: number | string }
+    }
     readonly volumeClaimTemplates?: readonly { readonly metadata?: { readonly name?: string } }[]
     readonly persistentVolumeClaimRetentionPolicy?: { readonly whenScaled?: string }
   }
@@ -35,6 +38,13 @@ export function autoscalerMinimumOf(id: string, resources: readonly Resource[]):
       return hasKindName(autoscaler, 'HorizontalPodAutoscaler') ? minReplicas : minReplicaCount
   }
   return undefined
+}
+
+/** Returns how many pods of a StatefulSet may be unready while its controller updates others, if the cluster has such a limit. */
+export function unavailableLimitOf(body: unknown): number | undefined {
+  const { replicas = 1, updateStrategy } = (body as Controller).spec ?? {}
+  const limit = updateStrategy?.rollingUpdate?.maxUnavailable
+  return typeof limit === 'string' ? Math.max(1, Math.floor((Number.parseInt(limit, 10) * replicas) / 100)) : limit
 }
 
 /** Says why a controller keeps a new template from some pods, and from which. The words follow its name in a sentence. */

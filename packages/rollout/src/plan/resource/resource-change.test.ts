@@ -244,8 +244,8 @@ describe('a deploy says first', () => {
 
   test('which removed fields it puts back, but not which ones the files add', () => {
     const before = rendered('one')
-    const previous = { ...before, resources: before.resources.map((one) => ({ ...one, body: { limit: 1 } })) }
-    const difference = { from: {}, to: { limit: 1, level: 2 } }
+    const previous = { ...before, resources: before.resources.map((one) => ({ ...one, body: { limit: 1, mode: '' } })) }
+    const difference = { from: {}, to: { limit: 1, level: 2, mode: 'fast' } }
     expect(planned({ difference, rest: { earlier: { previous } } }).warnings).toEqual([
       'node gets back what others have removed: limit.',
     ])

@@ -9,7 +9,7 @@ import type { Obstacle } from '../plan.ts'
 import { appliedVersion, type PlanContext, subjectOf } from '../plan-context.ts'
 import { duplicateRoutes } from '../transition/duplicate-routes.ts'
 import { adoptionRefusal, firstOf, reviewInheritedFields } from './adoption.ts'
-import { reviewScaledVolumes } from './user-manifest-losses.ts'
+import { reviewScaledVolumes, reviewStoppedPods } from './user-manifest-losses.ts'
 
 /** Describes how a resource reaches its wanted state, as far as the target reports it. */
 export interface ResourceChange {
@@ -41,6 +41,7 @@ export function resourceChange(
   const growsVolumes = volumes === 'grow'
 
   if (workload === undefined) reviewHeldPods(context, resource, difference)
+  if (workload === undefined) reviewStoppedPods(context, resource, difference)
   reviewScaledVolumes(context, resource, difference)
   reviewInheritedFields(context, resource, difference)
   if (holder.kind === 'others' || holder.kind === 'another-release') {
@@ -259,13 +260,18 @@ function overwriteWarnings(
   return [...overwritten, `${subject} gets back what others have removed: ${firstOf(removed)}.`]
 }
 
+const emptyValues = ['""', '0', 'false', 'null', '[]', '{}']
+
 /** Finds the fields that were applied, are missing now, and would return. Such a field has no owner that the target could name. */
 function removedByOthers(context: PlanContext, { id }: Resource, difference: ResourceDifference): readonly string[] {
   const applied = appliedVersion(context, id)
   // Only a dry run tells which fields the target stores at all.
   if (applied === undefined || difference.refused !== undefined || difference.way.kind !== 'in-place') return []
   const missingFrom = (to: unknown) =>
-    fieldDifference({ from: difference.from, to }).flatMap(({ path, from }) => (from === undefined ? path : []))
-  const wereApplied = missingFrom(applied.body)
-  return missingFrom(difference.to).filter((path) => wereApplied.includes(path) && !isWindlassMark(path))
+    fieldDifference({ from: difference.from, to }).filter(({ from }) => from === undefined)
+  // Kubernetes does not store an empty value.
+  const wereApplied = missingFrom(applied.body).flatMap(({ path, to = '' }) => (emptyValues.includes(to) ? [] : path))
+  return missingFrom(difference.to)
+    .map(({ path }) => path)
+    .filter((path) => wereApplied.includes(path) && !isWindlassMark(path))
 }

@@ -14,10 +14,22 @@ const own = (name: string): Resource => ({
 const userManifest = (name: string): Resource => ({ ...own(name), isGuest: true })
 
 function planned(
-  { before, after, differences = [] }: { before: Resource[]; after: Resource[]; differences?: object[] },
+  {
+    before,
+    after,
+    differences = [],
+    pods = {},
+  }: { before: Resource[]; after: Resource[]; differences?: object[]; pods?: object },
   rest: Partial<PlanReleaseOptions> = {},
 ) {
-  const resources = before.map(({ id, component }) => ({ id, component, digest: 'one', readiness, replicas: [] }))
+  const resources = before.map(({ id, component }) => ({
+    id,
+    component,
+    digest: 'one',
+    readiness,
+    replicas: [],
+    ...pods,
+  }))
   const { warnings, obstacles } = planRelease({
     rendered: { resources: after, workloads: [] },
     observation: { atMs: 0, warnings: [], resources, differences } as PlanReleaseOptions['observation'],
@@ -43,6 +55,28 @@ test.each([
     expect(planned(change(userManifest('db')))).toEqual({ warned: '', refused: said })
     expect(planned(change(userManifest('db')), rollback)).toEqual({ warned: said, refused: '' })
     expect(planned(change(own('db')))).toEqual({ warned: said, refused: '' })
+  },
+)
+
+test.each([
+  [1, 'restart', /updates no pod of StatefulSet db while db-0 is stopped/],
+  ['34%', 'restart', /while db-0 is stopped/],
+  [2, 'restart', /^$/],
+  [undefined, 'restart', /^$/],
+  [1, 'stay', /^$/],
+] as const)(
+  'beside a stopped pod, maxUnavailable: %s decides on a change whose pods %s',
+  (maxUnavailable, replicas, text) => {
+    const pod = (ordinal: number) => ({ ordinal, name: `db-${ordinal}`, digest: 'one', readiness })
+    const to = { spec: { replicas: 3, updateStrategy: { rollingUpdate: { maxUnavailable } } } }
+    const change = {
+      before: [userManifest('db')],
+      after: [userManifest('db')],
+      differences: [resourceDifference({ id: idOf('db'), from: to, to, replicas })],
+      pods: { stopped: [pod(0)], replicas: [pod(1), pod(2)] },
+    }
+    expect(planned(change).refused).toMatch(text)
+    expect(planned(change, rollback).refused).toBe('')
   },
 )
 

@@ -1,8 +1,9 @@
 import type { ResourceDifference } from '@windlass/target/difference'
-import { scalingOf } from '@windlass/target/object-traits'
+import { scalingOf, unavailableLimitOf } from '@windlass/target/object-traits'
 import type { Resource } from '@windlass/target/resource'
 import { isKind, nameInId, objectName } from '@windlass/target/resource-id'
 import type { PlanContext } from '../plan-context.ts'
+import { serves } from '../replica-state.ts'
 
 /**
  * Reviews a StatefulSet that loses replicas whose volumes Kubernetes then deletes: a rollback would bring them back empty. The
@@ -20,6 +21,18 @@ export function reviewScaledVolumes(context: PlanContext, resource: Resource, { 
     const hint = `Set \`whenScaled: Retain\`. To delete the volumes, first run \`kubectl scale statefulset ${name} --replicas ${replicas}\`.`
     context.obstacles.push({ resource: resource.id, code: 'ROLLOUT_IMMUTABLE', why, hint })
   }
+}
+
+/** Refuses an update that the controller of a StatefulSet would never begin, because stopped pods use up its `maxUnavailable`. */
+export function reviewStoppedPods(context: PlanContext, { id }: Resource, { to, replicas }: ResourceDifference): void {
+  const { stopped = [], replicas: running = [] } = context.observed.get(id) ?? {}
+  const limit = unavailableLimitOf(to) ?? Number.POSITIVE_INFINITY
+  if (replicas !== 'restart' || stopped.length < limit || !running.some(serves)) return
+  const names = stopped.map(({ name }) => name)
+  const why = `Kubernetes updates no pod of StatefulSet ${nameInId(id)} while ${names.join(', ')} is stopped`
+  const hint = `Run \`windlass start ${names.join(' ')}\`, or raise its \`maxUnavailable\`.`
+  if (context.refusesRiskyChanges) context.obstacles.push({ resource: id, code: 'ROLLOUT_IMMUTABLE', why, hint })
+  else context.warnings.push(`${why}. ${hint}`)
 }
 
 /**
