@@ -33,6 +33,10 @@ test('a test pod has the hot fixes, gets no clients, and is deleted by the next 
   expect(await field('.metadata.generation')).toBe(generation)
   expect((await place.rows()).map(({ replica }) => replica).toSorted()).toEqual(ready.split(' ').toSorted())
 
+  await expect
+    .poll(async () => (await place.run('health')).stdout, { timeout: 90_000 })
+    .toContain(`${pod.metadata.name} was left behind`)
+
   await place.ends(0, 'rollback', '1', '--observe', '1')
   expect(await testPodsOf(chart)).toEqual([])
 })

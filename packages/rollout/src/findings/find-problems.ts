@@ -17,7 +17,7 @@ import type { ReleaseSnapshot } from './snapshot.ts'
 import { crashFindings } from './subjects/crash-findings.ts'
 import { endpointFindings } from './subjects/network-findings.ts'
 import { outsideStopFindings } from './subjects/outside-stop-findings.ts'
-import { resourceFindings, strandedFindings } from './subjects/resource-findings.ts'
+import { resourceFindings, strandedFindings, testPodFindings } from './subjects/resource-findings.ts'
 import { routeFindings } from './subjects/route-findings.ts'
 import { unseenVoteFindings, withSignerFindings } from './subjects/signer-findings.ts'
 import { withStallRemedy } from './subjects/stall-remedies.ts'
@@ -70,6 +70,7 @@ function findingsIn(snapshot: ReleaseSnapshot): readonly Finding[] {
     ...gaps,
     ...releaseFindings(snapshot),
     ...ofResources.filter(({ cause }) => !(isStarting && cause === 'stopped')),
+    ...(observation && snapshot.holder === 'free' ? testPodFindings(observation) : []),
     ...(observation ? crashFindings(observation) : []),
     ...chains.map((chain) => ({ before: snapshot.baseline?.nodes, ...chain })).flatMap(chainFindings),
     ...sharedKeyFindings(chains, snapshot.baseline?.nodes).map(withSeverity),

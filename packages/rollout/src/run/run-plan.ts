@@ -70,8 +70,8 @@ export interface RunPlanOptions {
   readonly keySharers?: KeyedNode[] | undefined
   readonly journal?: OperationJournal
   readonly backUp?: BackUpStep | undefined
-  /** Delays an operation. Its time limit starts afterwards. */
-  readonly delay?: (operation: AnyOperation, turn: OperationTurn) => Promise<void>
+  /** Delays an operation. Its time limit starts afterwards. An `urgent` one runs even if the plan is ending. */
+  readonly delay?: (operation: AnyOperation, turn: OperationTurn) => Promise<'urgent' | undefined>
   /** Runs after `delay`. */
   readonly awaitMoment?: AwaitMoment | undefined
   readonly onUnverified?: (unverified: Unverified, operation: AnyOperation) => void
@@ -239,8 +239,8 @@ class PlanRun {
 
   async #doWithinTime(operation: AnyOperation, halted: AbortSignal): Promise<OperationOutcome> {
     const { plan, clock, emit, deadlines, awaitMoment, lost = this.#never } = this.#options
-    if (this.#options.delay) await this.#options.delay(operation, this.#turnOf(operation, halted))
-    if (awaitMoment)
+    const urgency = this.#options.delay && (await this.#options.delay(operation, this.#turnOf(operation, halted)))
+    if (awaitMoment && urgency !== 'urgent')
       await awaitAndReport(operation, { awaitMoment, signal: halted }, (progress) =>
         emit({ type: 'operation-progress', ...this.#event(operation), ...progress }),
       )

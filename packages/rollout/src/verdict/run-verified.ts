@@ -113,7 +113,8 @@ async function runGates(run: VerifiedRun, early: EarlyChecks, timeline: ChangeTi
   found.push(...early.data.unverified, ...early.errors.unverified(), ...early.staleFollowers)
   if (ran.state === 'failed') return stoppedAtGate(run, await withLastCrash(ran.failure, run.plan.rendered, run))
   const [stop] = await decideOnEach(run, early.failed ? [early.failed] : [])
-  return stop ? stoppedBy(stop.failure, stop) : { ran, unverified: ran.state === 'completed' ? found : [] }
+  if (stop) return stoppedBy(stop.failure, stop)
+  return { ran, unverified: [...(ran.state === 'completed' ? found : []), ...early.outages.unverified()] }
 }
 
 /** Whether a route leads to a service that does not sign. Each replica of a worker or a signer may have a task of its own. */

@@ -59,6 +59,15 @@ export function strandedFindings({ resources }: Observation): readonly Finding[]
   })
 }
 
+/** Test pods that run although no command does. */
+export function testPodFindings({ resources }: Observation): readonly Finding[] {
+  return resources.flatMap(({ component, testPod }) => {
+    if (testPod === undefined || hasCondition(testPod, 'terminating', 'down')) return []
+    const facts = `the test pod ${testPod.name} was left behind, and runs with the real configuration until its deadline`
+    return findingFor('left-over', { component, facts })
+  })
+}
+
 function wantedFindings(
   resource: Resource,
   workload: ReleaseWorkload | undefined,

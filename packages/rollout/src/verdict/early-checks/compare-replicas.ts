@@ -36,7 +36,10 @@ export interface Regression {
 }
 
 /** A comparison is `undecided` if a version is gone or out of reach, or if there is no time to wait. */
-export type ComparisonResult = FailedResult | { readonly state: 'passed' | 'undecided' }
+export type ComparisonResult =
+  | FailedResult
+  /** `outdated` is a request that the old version has begun to fail. */
+  | { readonly state: 'passed' | 'undecided'; readonly outdated?: ReplicaRequest | undefined }
 
 /**
  * Repeats requests until the new version of a workload passes all that the old one passes, or its time is over. Whatever cannot be
@@ -65,7 +68,7 @@ export async function compareReplicas(
     const outdated =
       isTestPod || passed.length < tests.length ? await findOutdatedRequest(run, passed, pair) : undefined
     if (outdated) run.facts?.outdated.set(component, outdated.name)
-    if (worst === undefined || outdated) return { state: 'passed' }
+    if (worst === undefined || outdated) return { state: 'passed', outdated }
 
     const { test, result, detail } = worst
     if (result.status !== undefined && pair.hasClients && isConclusive(worst))

@@ -5,12 +5,14 @@ import type { FailedResult } from '../final-checks/final-check.ts'
 import type { VerifiedRun } from '../verified-run.ts'
 import type { FirstPodErrors } from './first-pod-errors.ts'
 import type { PendingChanges } from './pending-changes.ts'
+import type { TestPodOutages } from './test-pod-outages.ts'
 
 /** What the early checks of all workloads of a plan share. */
 export interface CourseContext {
   readonly run: VerifiedRun
   readonly pending: PendingChanges
   readonly errors: FirstPodErrors
+  readonly outages: TestPodOutages
   /** Lists the requests that both versions of a workload must pass. */
   requestsFor(workload: Resource): Promise<readonly ReplicaRequest[]>
   /** Whether the old version is broken already, so that the release must go forward at once. */

@@ -21,6 +21,7 @@ import { OldVersionChecks } from './old-version.ts'
 import { isReadinessGate, PendingChanges } from './pending-changes.ts'
 import { isTestedRollback, isWorthTesting } from './rollback-test.ts'
 import { StageChecks } from './stage-checks.ts'
+import { TestPodOutages } from './test-pod-outages.ts'
 
 type RunningRoutes = Pick<RunningChecks, 'hasFailingRoute' | 'before'>
 
@@ -32,6 +33,7 @@ export class EarlyChecks implements AsyncDisposable {
   readonly oldVersion: OldVersionChecks | undefined
   readonly data: DataContinuity
   readonly errors = new FirstPodErrors()
+  readonly outages = new TestPodOutages()
   /** The followers that got their clients before they had caught up. */
   readonly staleFollowers: Unverified[] = []
   failed: FailedResult | undefined
@@ -77,7 +79,9 @@ export class EarlyChecks implements AsyncDisposable {
     if (event.type === 'operation-started') this.#pending.start(event.operation)
     if (event.type === 'operation-failed') this.#callersFirst.giveUp()
     const operation = event.type === 'operation-finished' ? this.#pending.finish(event.operation) : undefined
-    if (operation && isReadinessGate(operation) && this.data.covers(operation.resource)) this.#compareData(operation)
+    if (operation === undefined || !isReadinessGate(operation)) return
+    this.outages.end(operation.resource, event.atMs)
+    if (this.data.covers(operation.resource)) this.#compareData(operation)
   }
 
   #compareData({ resource, component }: AnyOperation): void {
@@ -94,7 +98,7 @@ export class EarlyChecks implements AsyncDisposable {
   }
 
   /** Delays an operation until the checks that must precede it have passed. */
-  async before(operation: AnyOperation, turn: OperationTurn): Promise<void> {
+  async before(operation: AnyOperation, turn: OperationTurn): Promise<'urgent' | undefined> {
     const { signal } = turn
     const isChange = operation.kind !== 'gate'
     await this.dataCompared
@@ -111,11 +115,14 @@ export class EarlyChecks implements AsyncDisposable {
       return turn.postpone(postponement)
     }
     await this.#firstReplicaOf(operation)?.before(operation, { ...turn, postpone })
+    // Only the new version works, so nothing holds it back, not even the end of the release.
+    if (isChange && this.outages.has(operation.resource)) return 'urgent'
     await this.#callersFirst.before(operation, turn)
     signal.throwIfAborted()
     // A request may have broken during the test of a new version.
     if (isChange) await awaitRoutes()
     if (isChange && this.#compares && isDeploy(this.#run)) await this.#stages.askOldVersion(operation, signal)
+    return undefined
   }
 
   /** Repeats the comparison of a workload on one machine while its first new replica has clients. */
@@ -153,6 +160,7 @@ export class EarlyChecks implements AsyncDisposable {
       run: this.#run,
       pending: this.#pending,
       errors: this.errors,
+      outages: this.outages,
       requestsFor: (workload) => this.#requestsFor(workload),
       hasOutage: this.#hasOutage,
       hasOldVersionFailed: () => this.oldVersion?.hasFailed === true,

@@ -5,7 +5,7 @@ import { faultStatuses, works } from '../../routes/route-history.ts'
 import { leastOutage } from '../../routes/samples.ts'
 import { roundMs } from '../requests/test-client.ts'
 import type { VerifiedRun } from '../verified-run.ts'
-import type { VersionPair } from './version-pair.ts'
+import type { Version, VersionPair } from './version-pair.ts'
 
 /**
  * Finds a request that the old version passed before the release, and now fails repeatedly while the new one passes it. A program that
@@ -16,20 +16,28 @@ export async function findOutdatedRequest(
   passed: readonly ReplicaRequest[],
   { old, next }: VersionPair,
 ): Promise<ReplicaRequest | undefined> {
-  const { target, clock, signal } = run
-  const failsOnOld = async (test: ReplicaRequest) => isError(test, await old.ask(test))
+  const { clock, signal } = run
   const failsOnlyOnOld = async (test: ReplicaRequest) =>
-    (await failsOnOld(test)) && works({ ...test, ...(await next.ask(test)) })
+    isError(test, await old.ask(test)) && works({ ...test, ...(await next.ask(test)) })
 
-  let suspects = await those(passed, failsOnOld)
-  if (suspects.length === 0) return undefined
-  const { routesBeforeChange = [] } = await readBaseline(target.records, signal)
-  suspects = suspects.filter(({ id }) => routesBeforeChange.includes(id))
+  let suspects = await findNewErrors(run, passed, old)
   for (let failures = 1; failures < leastOutage.failures && suspects.length > 0; failures++) {
     await clock.sleep({ ms: roundMs, signal })
     suspects = await those(suspects, failsOnlyOnOld)
   }
   return suspects[0]
+}
+
+/** Sends each request once, and returns those that a version passed before the release, and answers wrongly now. */
+export async function findNewErrors(
+  { target, signal }: VerifiedRun,
+  tests: readonly ReplicaRequest[],
+  version: Version,
+): Promise<readonly ReplicaRequest[]> {
+  const failed = await those(tests, async (test) => isError(test, await version.ask(test)))
+  if (failed.length === 0) return []
+  const { routesBeforeChange = [] } = await readBaseline(target.records, signal)
+  return failed.filter(({ id }) => routesBeforeChange.includes(id))
 }
 
 /** Whether a response is wrong. A time-out, a 503 or a rate limit shows only that a program is busy. */

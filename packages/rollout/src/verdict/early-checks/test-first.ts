@@ -22,7 +22,7 @@ export async function testFirst(
   deployment: Resource,
   turn: OperationTurn,
 ): Promise<ComparisonResult> {
-  const { pending, requestsFor, hasOldVersionFailed } = course
+  const { pending, outages, requestsFor, hasOldVersionFailed } = course
   const run = { ...course.run, signal: turn.signal }
   const { target, plan, before, clock, emit } = run
   const { testPods } = target
@@ -31,7 +31,7 @@ export async function testFirst(
   const tests = testPods && wantsTestPod(release, deployment, before) ? await requestsFor(deployment) : []
   if (!testPods || !gate || tests.length === 0 || !mayWait(run)) return { state: 'undecided' }
 
-  const context = { run, testPods, pending, deployment, gate, tests, reportWait: turn.reportWait }
+  const context = { run, testPods, pending, outages, deployment, gate, tests, reportWait: turn.reportWait }
   const say = (reason: string) =>
     emit({ type: 'route-progress', component: deployment.component, reason, atMs: clock.nowMs() })
   const untested = (reason: string) => {

@@ -29,15 +29,35 @@ test('a good version is tested in one pod, and then applied without a hold', asy
   expect(cluster.urgentRemovals).toEqual([])
 })
 
-test('if the test pod breaks the old version, its successor does not wait for its end', async () => {
-  let isMigrated = false
-  const statusOf = ({ version }: ServiceCall) => {
-    isMigrated ||= version === 2
-    return version === 1 && isMigrated ? 500 : 200
+describe('a test pod that breaks the old version at its start', () => {
+  async function start(): Promise<SimulatedCluster> {
+    let cluster: SimulatedCluster | undefined
+    const statusOf = ({ version }: ServiceCall) => (version === 1 && cluster?.started.length ? 500 : 200)
+    cluster = await startApi(statusOf, { checks: [{ get: '/' }] })
+    return cluster
   }
-  const cluster = await startApi(statusOf, { checks: [{ get: '/' }] })
-  expect(await cluster.deploy(2)).toMatchObject({ state: 'deployed' })
-  expect(cluster).toMatchObject({ applies: ['api 2'], urgentRemovals: ['api-test-0'] })
+
+  test('is not awaited by its successor, and the result reports the outage', async () => {
+    const cluster = await start()
+    const unverified = [{ what: expect.stringMatching(/^the old pods of api failed .* for up to \d+ s/) }]
+    expect(await cluster.deploy(2)).toMatchObject({ state: 'deployed', verdict: { unverified } })
+    expect(cluster).toMatchObject({ applies: ['api 2'], urgentRemovals: ['api-test-0'] })
+  })
+
+  test('is applied after Ctrl-C at any later step', async () => {
+    const whole = await start()
+    await whole.deploy(2)
+    let interruptions = 0
+    for (let atCall = 0; atCall < whole.calls; atCall++) {
+      const cluster = await start()
+      await cluster.deploy(2, { by: 'Ctrl-C', atCall })
+      if (cluster.started.length === 0) continue
+      interruptions++
+      expect(cluster.versionOf('api'), `call ${atCall}`).toBe(2)
+      expect(cluster.testPods, `call ${atCall}`).toEqual([])
+    }
+    expect(interruptions).toBeGreaterThan(5)
+  })
 })
 
 test('a version that answers 500 is never applied, and the log of its test pod is the evidence', async () => {
@@ -47,7 +67,9 @@ test('a version that answers 500 is never applied, and the log of its test pod i
     what: expect.stringMatching(/test pod api-test-0, .* 500, while the old api-0/),
   }
   const verdict = { cause, logLines: ['error in api-test-0'] }
-  expect(await cluster.deploy(2)).toMatchObject({ state: 'rolled-back', verdict })
+  const result = await cluster.deploy(2)
+  expect(result).toMatchObject({ state: 'rolled-back', verdict })
+  expect(JSON.stringify(result)).toMatch(/ran for up to \d+ s with the real configuration.*windlass restart api/)
   expect(cluster).toMatchObject({ applies: [], testPods: [] })
 })
 

@@ -1,3 +1,5 @@
+import { mayFail } from '@windlass/errors/may-fail'
+import { withDeadline } from '@windlass/facts/clock'
 import { crashOf, hasCondition, isBlockedBy, isOnLostMachine } from '@windlass/target/condition'
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
 import type { Resource } from '@windlass/target/resource'
@@ -14,14 +16,17 @@ import type { FailedResult } from '../final-checks/final-check.ts'
 import { isEvicted } from '../replicas/evictions.ts'
 import type { VerifiedRun } from '../verified-run.ts'
 import { compareReplicas } from './compare-replicas.ts'
+import { findNewErrors } from './outdated-version.ts'
 import type { PendingChanges } from './pending-changes.ts'
 import { slowStartMsOf } from './replica-patience.ts'
+import type { TestPodOutages } from './test-pod-outages.ts'
 import { newVersion, observeWorkload, oldVersionAmong, type VersionPair } from './version-pair.ts'
 
 export interface TestPodContext {
   readonly run: VerifiedRun
   readonly testPods: TestPods
   readonly pending: PendingChanges
+  readonly outages: TestPodOutages
   readonly deployment: Resource
   /** The gate that would wait for the first real pod. The test pod gets its time. */
   readonly gate: AnyOperation
@@ -29,10 +34,13 @@ export interface TestPodContext {
   readonly reportWait: OperationTurn['reportWait']
 }
 
+/** The pod still exists, because its log is the evidence. */
+type FailedTest = FailedResult & { readonly pod: string; readonly hasRun: boolean }
+
 export type TestPodResult =
-  | { readonly state: 'passed' }
-  /** The pod still exists, because its log is the evidence. */
-  | (FailedResult & { readonly pod: string })
+  /** `outdated` is a request that the old version has begun to fail. */
+  | { readonly state: 'passed'; readonly outdated?: ReplicaRequest | undefined }
+  | FailedTest
   /** The pod shows nothing about its version. The `reason` follows the word "because". */
   | { readonly state: 'refused' | 'no-room' | 'lost'; readonly reason: string }
 
@@ -43,6 +51,8 @@ const appearanceMs = 20_000
 /** The deadline of a pod leaves this much time beyond its test. */
 const spareMs = 60_000
 const lookMs = 200
+/** A release that is ending waits this long for the answers of the old version. */
+const lastLookMs = 2_000
 
 const crashHint =
   'This was a test pod beside the old version. If the program cannot run like that, set `testPod: false`.'
@@ -51,8 +61,9 @@ const lost = { state: 'lost', reason: 'it was evicted, or has lost its machine' 
 
 /** Starts one test pod, and compares it with an old pod. Unless it has failed, the pod is deleted afterwards. */
 export async function runTestPod(context: TestPodContext): Promise<TestPodResult> {
-  const { run, testPods, deployment, tests } = context
-  const { signal, lost: lockLost = signal } = run
+  const { run, testPods, outages, deployment, tests } = context
+  const { clock, signal, lost: lockLost = signal } = run
+  const createdMs = clock.nowMs()
   const lifetimeMs = startMsOf(context) + slowStartMsOf(run, tests) + spareMs
   const takes = run.plan.operations.flatMap((one) =>
     one.kind === 'apply' && one.resource === deployment.id ? (one.takes ?? []) : [],
@@ -61,11 +72,51 @@ export async function runTestPod(context: TestPodContext): Promise<TestPodResult
   const started = await testPods.start({ resource: deployment, takes, lifetimeMs, signal: lockLost })
   if (started.state !== 'started') return started
   const { name } = started
-  const result = (await awaitStart(context, name)) ?? (await compare(context, name))
+  const result = await test(context, name).catch(async (error: unknown) => {
+    const passed = signal.aborted && (await finishDuringOutage({ ...context, run: { ...run, signal: lockLost } }, name))
+    if (!passed) throw error
+    return passed
+  })
+  if (result.state === 'failed') return withRunningTime(result, clock.nowMs() - createdMs)
   // If the old version has begun to fail, clients need the new one at once.
-  const isUrgent = run.facts?.outdated.has(deployment.component)
-  if (result.state !== 'failed') await testPods.remove({ name, isUrgent, signal })
+  const outdated = result.state === 'passed' ? result.outdated : undefined
+  if (outdated) outages.begin(deployment, outdated, createdMs)
+  await testPods.remove({ name, isUrgent: outdated !== undefined, signal: outdated ? lockLost : signal })
   return result
+}
+
+async function test(context: TestPodContext, name: string): Promise<TestPodResult> {
+  return (await awaitStart(context, name)) ?? compare(context, name)
+}
+
+/**
+ * Goes on with the test of a release that is ending, if the old version has begun to fail: the test pod may be the only one that
+ * works. Returns a result only if that is so.
+ */
+async function finishDuringOutage(context: TestPodContext, name: string): Promise<TestPodResult | undefined> {
+  const { run, deployment, tests, reportWait } = context
+  const task = async (signal: AbortSignal) => {
+    const looking = { ...run, signal }
+    const old = oldVersionAmong(looking, deployment.id, (await observeWorkload(looking, deployment.id))?.replicas)
+    return old && (await findNewErrors(looking, tests, old))[0]
+  }
+  const found = await withDeadline({ clock: run.clock, ms: lastLookMs, signal: run.signal, task }).catch(mayFail())
+  if (found?.state !== 'done' || found.value === undefined) return undefined
+  reportWait(`the old version has begun to fail ${found.value.name}, so the test of ${name} is finished first`)
+  const result = await test(context, name)
+  return result.state === 'passed' && result.outdated ? result : undefined
+}
+
+/** A version that has run may have consumed a queue, or have taken over a role from the old one. */
+function withRunningTime(result: FailedTest, ranMs: number): FailedTest {
+  if (!result.hasRun) return result
+  const { failure, fault } = result
+  const sentences = [
+    failure.hint,
+    `This version ran for up to ${Math.ceil(ranMs / 1_000)} s with the real configuration.`,
+    `If it has taken over work from the old one, run \`windlass restart ${fault.component}\`.`,
+  ]
+  return { ...result, failure: { ...failure, hint: sentences.filter(Boolean).join(' ') } }
 }
 
 function startMsOf({ run, gate }: TestPodContext): number {
@@ -137,7 +188,8 @@ function startFailure(
   const { id: resource, component } = deployment
   const blamed = { operation: gate.id, component, resource, ordinals: [pod.ordinal] }
   const failure = { ...blamed, ...found, atMs: run.clock.nowMs() }
-  return { state: 'failed', name: component, pod: pod.name, failure, fault: { kind: 'gate', component, resource } }
+  const fault = { kind: 'gate', component, resource } as const
+  return { state: 'failed', name: component, pod: pod.name, hasRun: !hasCondition(pod, 'blocked'), failure, fault }
 }
 
 async function compare(context: TestPodContext, name: string): Promise<TestPodResult> {
@@ -154,7 +206,7 @@ async function compare(context: TestPodContext, name: string): Promise<TestPodRe
   }
   const comparison = { tests, findPair, awaitsOthers: () => pending.mayAwaitOtherUpdate(deployment), isTestPod: true }
   const result = await pending.whileHeld(deployment, () => compareReplicas(run, deployment, comparison))
-  if (result.state === 'failed') return { ...result, pod: name }
-  if (result.state === 'passed') return { state: 'passed' }
+  if (result.state === 'failed') return { ...result, pod: name, hasRun: true }
+  if (result.state === 'passed') return { state: 'passed', outdated: result.outdated }
   return isGone ? lost : { state: 'refused', reason: 'it could not be compared with an old pod' }
 }

@@ -95,11 +95,11 @@ export class ObservedRun {
       void this.#look(operation)
   }
 
-  async #delay(operation: AnyOperation, turn: OperationTurn): Promise<void> {
+  async #delay(operation: AnyOperation, turn: OperationTurn): Promise<'urgent' | undefined> {
     const { kind, resource } = operation
     const { signal } = turn
-    await this.#options.delay?.(operation, turn)
-    if (kind !== 'gate') await this.#looked
+    const urgency = await this.#options.delay?.(operation, turn)
+    if (kind !== 'gate' && !urgency) await this.#looked
     this.#replicas.forget(operation)
     const workload = this.#options.plan.rendered.workloads.find((one) => one.resource === resource)
     const first = this.#replicas.all.find(({ gate }) => gate.resource === resource)
@@ -110,8 +110,9 @@ export class ObservedRun {
       if (triesVersion) await this.#tryVersion(first, operation, signal)
       else if (first && replacesNode) await this.#waitFor([first], operation, signal)
     }
-    signal.throwIfAborted()
+    if (!urgency) signal.throwIfAborted()
     this.#running.add(operation)
+    return urgency
   }
 
   /** Observes the first new replica of a local service. Its time starts only now, because it had no clients until it passed its checks. */

@@ -130,13 +130,12 @@ class RouteGate implements StartedCheck {
     const balancers = checkedBalancers({ rendered: this.#run.plan.rendered, description: descriptionOf(this.#run) })
     const isExposed = (test: TestSubject) => isPublished(test) || balancers.some(({ name }) => name === serviceOf(test))
     const unsampled = affected.filter((test) => !test.route && (test.checkId === undefined || !isExposed(test)))
-    this.#notes = unsampled
-      .filter(({ id, checkId }) => checkId !== undefined && results.get(id)?.state !== 'skipped')
-      .map(({ name }) => `${name} was not tested during the change, so failures in that time are not counted`)
     const isSampled = (test: TestRequest) =>
       !unsampled.includes(test) && results.get(test.id)?.state !== 'silent' && !results.get(test.id)?.atIngress
     const sampled = affected.filter(isSampled)
     this.#sampled = sampled.map(({ id }) => id)
+    const hasUnsampledCheck = unsampled.some(({ id, checkId }) => checkId && results.get(id)?.state !== 'skipped')
+    if (hasUnsampledCheck && sampled.length > 0) this.#notes = ['checks without a route ran only before and afterwards']
     this.#client = new TestClient({
       ...this.#run,
       description: descriptionOf(this.#run),
