@@ -178,15 +178,19 @@ function outcomeLines(result: EndedRelease, addresses: readonly string[]): reado
   const { state, release, plan, verdict, evidence, aftermath, remarks = [] } = result
   const { number, intent, createdAtMs, finishedAtMs = createdAtMs } = release
   const subject = `Release ${number}`
+  const changed = plan.operations.flatMap(({ kind, component }) => (kind === 'gate' ? [] : component))
   if (evidence && aftermath) {
     const handled = aftermathLines(aftermath, evidence, plan.rendered)
     // After a failed takeover the containers of compose serve, which the verdict does not count.
     const hasCompose = plan.rendered.resources.some(({ body }) => isOfCompose(body))
-    const serving = hasCompose && verdict.serving?.length === 0 ? 'No container of Windlass is serving now.' : undefined
+    const serving =
+      hasCompose && verdict.serving?.length === 0
+        ? 'No container of Windlass is serving now.'
+        : servingLine(verdict, changed)
     return failureLines(subject, verdict, { handled, serving, notes: remarks.slice(1) })
   }
   if (state === 'interrupted')
-    return [`${subject} was interrupted and is incomplete.`, servingLine(verdict), ...remarks]
+    return [`${subject} was interrupted and is incomplete.`, servingLine(verdict, changed), ...remarks]
   if (state !== 'deployed') return undefined
   const { adoption } = describePlan(plan)
   const like = intent.kind === 'rollback' ? `, ${rollbackInWords(intent.to, plan)},` : ''

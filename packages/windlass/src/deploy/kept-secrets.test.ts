@@ -1,7 +1,8 @@
 import { digestOf } from '@windlass/target/canonical-json'
 import { type Resource, storedValuesAnnotation } from '@windlass/target/resource'
 import { expect, test } from 'vitest'
-import { keptInUndo, withPresentSecrets } from './kept-secrets.ts'
+import { keptInUndo } from './edited-secrets.ts'
+import { withPresentSecrets } from './kept-secrets.ts'
 
 function resourceOf(kind: string, name: string, fields: { annotations?: object; spec?: object }): Resource {
   const body = { kind, metadata: { name, annotations: fields.annotations ?? {} }, spec: fields.spec ?? {} }

@@ -12,14 +12,14 @@ import type { OpenedTarget } from '../target/opened-target.ts'
 
 /* A release holds no values of Secrets, only the unique names under which the cluster stores them. Keeping values replaces those names. */
 
-interface PresentSecrets {
-  /** The resources that are applied now, the newest last. */
+export interface PresentSecrets {
+  /** The resources that are applied now. */
   readonly applied: readonly Resource[]
   readonly storedValues: NonNullable<OpenedTarget['storedValues']>
   readonly signal: AbortSignal
 }
 
-interface RenamedStore {
+export interface RenamedStore {
   readonly from: string
   readonly to: string
 }
@@ -37,22 +37,15 @@ export function keepSecretsAdvice({ operations }: Plan): readonly string[] {
  */
 export async function withAdoptedSecretsKept(
   release: WantedRelease,
-  { target, releases }: { readonly target: OpenedTarget; readonly releases: readonly DescribedRelease[] },
-  signal: AbortSignal,
+  present: PresentSecrets | undefined,
 ): Promise<DescribedRelease> {
-  const { storedValues } = target
   const { rendered, description, only } = release
   if (rendered.resources.some(({ body, component }) => isOfCompose(body) && (only?.includes(component) ?? true)))
     throw usageError(
       '--keep-secrets cannot tell the secrets of a compose project from its other variables.',
       'Nothing was changed. Deploy the earlier files with the present secrets instead.',
     )
-  if (storedValues === undefined) return { rendered, description }
-  const digests = new Map((await target.observe({ signal })).resources.map(({ id, digest }) => [id, digest]))
-  const applied = releases
-    .flatMap(({ rendered }) => rendered.resources)
-    .filter(({ id, digest }) => digests.get(id) === digest)
-  return withPresentSecrets(release, { applied, storedValues, signal })
+  return present ? withPresentSecrets(release, present) : { rendered, description }
 }
 
 /** Returns an earlier release with the present values of its adopted Secrets. Throws `WINDLASS_USAGE` if one cannot be kept. */
@@ -69,68 +62,11 @@ export async function withPresentSecrets(
   return withStores(release, renamed, present.applied)
 }
 
-/**
- * Returns an earlier release in which adopted Secrets keep the values that another tool has set, as in a rotation with kubectl. Those
- * are in no release, so a rollback would lose them.
- */
-export async function withValuesOfOthers(
-  release: DescribedRelease & Pick<WantedRelease, 'only'>,
-  { applied, storedValues, signal }: PresentSecrets,
-): Promise<DescribedRelease & Pick<WantedRelease, 'warnings'>> {
-  const renamed: RenamedStore[] = []
-  const warnings: string[] = []
-  let { resources } = release.rendered
-  for (const secret of adoptedSecrets(release).filter(({ component }) => release.only?.includes(component) ?? true)) {
-    const name = nameOf(secret)
-    const { metadata, data = {}, stringData = {} } = await storedValues.filled(objectBody(secret.body), signal)
-    const ofOthers = Object.entries(await storedValues.setByOthers(name, signal))
-    const from = metadata?.annotations?.[storedValuesAnnotation]
-    const inData = ofOthers.filter(([key, value]) => key in data && data[key] !== value)
-    const inText = ofOthers.filter(([key, value]) => key in stringData && !wasWritten({ secret, key, value }, applied))
-    if (from !== undefined && inData.length > 0)
-      renamed.push({ from, to: await storedValues.nameOf(name, { ...data, ...Object.fromEntries(inData) }, signal) })
-    if (inText.length > 0)
-      resources = resources.map((one) => (one === secret ? withoutText(one, new Map(inText)) : one))
-    const keys = [...new Map([...inData, ...inText]).keys()].join(', ')
-    if (keys !== '')
-      warnings.push(
-        `Secret ${name} keeps the values that were set outside Windlass: ${keys}. Put them into your files.`,
-      )
-  }
-  const rendered = resources === release.rendered.resources ? release.rendered : { ...release.rendered, resources }
-  return { ...withStores({ ...release, rendered }, renamed, applied), warnings }
-}
-
-/** Returns the Secrets of the running release with the values of others, and with their digests, for the undo of a failed rollback. */
-export async function keptInUndo(running: DescribedRelease, present: PresentSecrets): Promise<readonly Resource[]> {
-  const { resources } = (await withValuesOfOthers(running, present)).rendered
-  return adoptedSecrets(running).flatMap((secret) => {
-    const kept = resources.find(({ id, digest }) => id === secret.id && digest !== secret.digest)
-    return kept ? { ...kept, digest: secret.digest } : []
-  })
-}
-
-/** Whether a release has this value in `stringData`. Writing that leaves the former manager of the key on record. */
-function wasWritten(
-  { secret, key, value }: { readonly secret: Resource; readonly key: string; readonly value: string },
-  applied: readonly Resource[],
-): boolean {
-  const text = Buffer.from(value, 'base64').toString()
-  return applied.some(({ id, body }) => id === secret.id && objectBody(body).stringData?.[key] === text)
-}
-
-/** Leaves keys out of `stringData`, so that their values stay. */
-function withoutText(secret: Resource, keys: ReadonlyMap<string, unknown>): Resource {
-  const rest = Object.entries(objectBody(secret.body).stringData ?? {}).filter(([key]) => !keys.has(key))
-  const body = { ...objectBody(secret.body), stringData: Object.fromEntries(rest) }
-  return { ...secret, body, digest: digestOf(body) }
-}
-
-function adoptedSecrets({ rendered }: DescribedRelease): readonly Resource[] {
+export function adoptedSecrets({ rendered }: DescribedRelease): readonly Resource[] {
   return rendered.resources.filter(({ id, body }) => isSecretObject(body) && !secretNamesOf(body) && !isSetValuesId(id))
 }
 
-function withStores(
+export function withStores(
   release: DescribedRelease,
   renamed: readonly RenamedStore[],
   applied: readonly Resource[],
@@ -161,7 +97,7 @@ async function adoptedNames(old: Resource, now: Resource, { storedValues, signal
   return { from, to: await storedValues.nameOf(nameOf(old), { ...earlier.data, ...current.data }, signal) }
 }
 
-function nameOf({ body }: Resource): string {
+export function nameOf({ body }: Resource): string {
   return objectBody(body).metadata?.name ?? ''
 }
 

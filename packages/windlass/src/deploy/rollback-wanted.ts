@@ -11,7 +11,8 @@ import { migratedVerdict, readVerdicts } from '@windlass/rollout/verdicts'
 import { parseStack } from '@windlass/stack/stack'
 import { refuseUnknownComponents, withComponents } from '@windlass/stack/with-components'
 import type { OpenedTarget } from '../target/opened-target.ts'
-import { keptInUndo, withAdoptedSecretsKept, withValuesOfOthers } from './kept-secrets.ts'
+import { keptInUndo, withValuesOfOthers } from './edited-secrets.ts'
+import { withAdoptedSecretsKept } from './kept-secrets.ts'
 import { renderDescription } from './render-description.ts'
 
 interface ChoiceFlags {
@@ -26,9 +27,11 @@ export async function readRollbackChoice(flags: ChoiceFlags, target: OpenedTarge
   const stored = { records: target.records, signal }
   const { releases, damaged } = await readHistory(stored)
   const verdictOf = await readVerdicts(stored).catch(mayFail({ fallback: migratedVerdict }))
-  const choice = { releases, damaged, isEmergency, keepsSecrets, verdictOf }
+  // Only in a cluster can other tools scale a service or edit a Secret.
+  const observation = target.storedValues || keepsSecrets ? await target.observe({ isQuick: true, signal }) : undefined
+  const choice = { releases, damaged, isEmergency, keepsSecrets, verdictOf, observation }
   if (only === undefined)
-    return { ...choice, present: keepsSecrets ? presentRelease(releases, await target.observe({ signal })) : undefined }
+    return { ...choice, present: keepsSecrets && observation ? presentRelease(releases, observation) : undefined }
   const present = await readPresentRelease({ target, signal }, only)
   if (!present?.description)
     throw new CodedError('ROLLOUT_NO_DESTINATION', 'No known release runs, so there are no other components to keep.', {
@@ -45,20 +48,24 @@ export async function wantedByRollback(
   { target, signal }: { readonly target: OpenedTarget; readonly signal: AbortSignal },
 ): Promise<WantedRelease> {
   const { storedValues } = target
-  // Only in a cluster can other tools scale a service or edit a Secret.
-  const observation = storedValues && (await target.observe({ isQuick: true, signal }))
-  const state = await rollbackState({ ...choice, observation }, destination, {
+  const state = await rollbackState(choice, destination, {
     render: renderDescription,
     isValid,
     withSecretsOf: (later, earlier) => target.withSecretsOf(later, earlier, signal),
   })
   const { wanted } = state
-  const adopted = choice.keepsSecrets ? await withAdoptedSecretsKept(wanted, { ...choice, target }, signal) : undefined
   const applied = choice.releases.toReversed().flatMap(({ rendered }) => rendered.resources)
   const secrets = storedValues && choice.keepsSecrets !== false ? { applied, storedValues, signal } : undefined
-  const edited = secrets && (await withValuesOfOthers({ ...wanted, ...adopted }, secrets))
+  const digests = new Map(choice.observation?.resources.map(({ id, digest }) => [id, digest]))
+  const inUse = applied.filter(({ id, digest }) => digests.get(id) === digest)
+  const adopted = choice.keepsSecrets
+    ? await withAdoptedSecretsKept(wanted, secrets && { ...secrets, applied: inUse })
+    : undefined
   const running = currentRelease(choice.releases)
-  const inUndo = secrets && running && (await keptInUndo(running, secrets))
+  const [edited, inUndo] = await Promise.all([
+    secrets && withValuesOfOthers({ ...wanted, ...adopted }, secrets),
+    secrets && running && keptInUndo(running, secrets),
+  ])
   const skipped = choice.number === undefined ? skippedReleases(choice, destination) : []
   const warnings = [...skipped, ...stayingNotes(state, destination.number, skipped), ...(edited?.warnings ?? [])]
   return { ...wanted, ...adopted, ...edited, warnings, keptInUndo: inUndo }

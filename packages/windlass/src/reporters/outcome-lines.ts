@@ -76,10 +76,16 @@ export function startLine(windlass: (command: string) => string, isCluster: bool
   return `to start the stack: ${windlass(isCluster ? 'deploy' : 'up')}`
 }
 
-export function servingLine({ serving }: Verdict): string {
+/** Says what serves. Given the `changed` components, it names only those and the one at fault, and counts the rest if there are several. */
+export function servingLine({ serving, cause }: Verdict, changed?: readonly string[]): string {
   if (serving === undefined) return 'It is unknown what serves now.'
-  const names = serving.map(({ component, replicas }) =>
-    replicas === 1 ? component : `${component} (${replicas} replicas)`,
+  const others = serving.filter(
+    ({ component }) => changed?.includes(component) === false && component !== cause?.component,
   )
+  const counted = others.length > 1 ? others : []
+  const names = serving
+    .filter((one) => !counted.includes(one))
+    .map(({ component, replicas }) => (replicas === 1 ? component : `${component} (${replicas} replicas)`))
+  if (counted.length > 0) names.push(`${counted.length} unchanged components`)
   return names.length === 0 ? 'Nothing is serving now.' : `Serving now: ${names.join(', ')}.`
 }
