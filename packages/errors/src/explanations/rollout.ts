@@ -60,6 +60,10 @@ export const rolloutErrors = {
     '[last vote](concepts/keys.md#the-last-vote). Nothing was changed. Set `lastVote` to that file, or to `false` to go',
     'without the guard. Nodes without a key take `signs: false`.',
   ],
+  ROLLOUT_LATER_FORMAT: [
+    'A later version of Windlass has changed this stack, and this one cannot read its records. Nothing was changed.',
+    'Upgrade Windlass wherever commands for the stack run. `stop`, `down` and `logs` still work.',
+  ],
   ROLLOUT_LOCKED: [
     'Another command is changing this release; the message says who runs it, where and since when. Nothing was done',
     '(exit code 4). Wait for it to finish. If that command has died, its lock is taken over automatically. If the',
@@ -131,8 +135,8 @@ export const rolloutErrors = {
     '[Quorum](concepts/quorum.md).',
   ],
   ROLLOUT_RECORD_INVALID: [
-    'A record of the release history was written by another version, or is damaged. The running workloads are not',
-    'affected. Use that version, or deploy the stack file again: Windlass then reads the running state from the',
+    'A record of the release history is damaged. The running workloads are not',
+    'affected. Deploy the stack file again: Windlass then reads the running state from the',
     'target, and keeps it if the deploy fails. You can remove the record afterwards.',
   ],
   ROLLOUT_REFERENCE_DIFFERS: [

@@ -7,6 +7,7 @@ import {
   copyNameOf,
   describeDamage,
   type InspectedRecord,
+  laterFormatError,
   type RecordDefinition,
 } from '@windlass/target/record-definition'
 import { readFileIfPresent, syncDirectory, writeFileAtomic } from './atomic-file.ts'
@@ -149,10 +150,11 @@ class RecordFile<Value> {
 
   /** Parses a text that was read from `path`. */
   parse(text: string, path: string): InspectedRecord<Value> {
-    const { data: value } = this.definition.schema.safeParse(jsonIn(text))
+    const content = jsonIn(text)
+    const { data: value, error } = this.definition.schema.safeParse(content)
     if (value !== undefined && (this.definition.matchesName?.(value, path) ?? true)) return { value }
     // The error of the parser would quote the file, which may hold secrets.
-    const { message, hint } = describeDamage(this.definition, path)
+    const { message, hint } = (error && laterFormatError(content, error, path)) ?? describeDamage(this.definition, path)
     return { damage: new CodedError('LOCAL_STATE_UNREADABLE', message, { hint }) }
   }
 }

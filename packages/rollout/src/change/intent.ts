@@ -14,6 +14,8 @@ import type { RunSettings } from './trace-run.ts'
 
 /** A request from a user or the watcher, as far as it can be planned and rehearsed. */
 export interface ChangeRequest<Drafted, Result> extends ChangeHeading {
+  /** Whether it also runs beside records of a later format. Only what ends programs, or undoes this command's own change, may. */
+  readonly isWayOut?: true
   /** Reads the target and creates a plan, without side effects. Throws if no plan is possible. */
   draft(changeContext: ChangeContext, options: DraftOptions): Promise<Drafted>
   /** Proposes next steps, the best first. By default, an interrupted change is repeated, and a failed one after its cause is corrected. */

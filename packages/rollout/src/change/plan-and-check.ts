@@ -1,3 +1,4 @@
+import { refuseLaterFormats } from '@windlass/target/stored-record'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import { refuseObstacles } from '../plan/plan.ts'
 import { applyRules, type RuleReport, withFacts } from '../safety/apply-rules.ts'
@@ -13,10 +14,15 @@ import { signerWarnings } from './signer-precautions.ts'
 /** Plans a request and checks its plan. Plans again for a while if a replica is still starting. */
 export function planAndCheck<Plan extends RunnablePlan, Drafted>(
   context: ChangeContext,
-  request: Pick<ChangeRequest<Drafted & Draft<Plan>, never>, 'draft'>,
+  request: Pick<ChangeRequest<Drafted & Draft<Plan>, never>, 'draft' | 'isWayOut'>,
   options: DraftOptions,
 ): Promise<Proposal<Plan, Drafted>> {
-  return afterOrdinaryStarts(context, async () => checkDraft(context, await request.draft(context, options), options))
+  return afterOrdinaryStarts(context, async () => {
+    const draft = await request.draft(context, options).finally(() => {
+      if (!request.isWayOut) refuseLaterFormats(context.target.records)
+    })
+    return checkDraft(context, draft, options)
+  })
 }
 
 /** Checks a plan and adds its warnings. Throws if a safety rule refuses it. A dry run lists the planner's obstacles instead. */

@@ -296,9 +296,13 @@ export const causes = {
   ),
   'record-damaged': row(
     { severity: 'unknown', notify: 'if-lasting', runbook: null },
-    'The record was edited, or written by another version of Windlass. The running workloads are not affected.',
+    'The record was edited or truncated. The running workloads are not affected.',
     run('Deploy the stack file again; if that fails, the running state is restored.', 'deploy'),
-    task('Or use the version that wrote it, if there is one.'),
+  ),
+  'later-format': row(
+    { severity: 'unknown', notify: 'if-lasting', runbook: null },
+    'This version of Windlass is older than one that has changed the stack. The running workloads are not affected.',
+    task('Upgrade Windlass.'),
   ),
   'access-refused': row(
     { severity: 'unknown', notify: 'if-lasting', runbook: null },

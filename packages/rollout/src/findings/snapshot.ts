@@ -94,6 +94,7 @@ export interface ReleaseSnapshot {
 /** Maps the code of a failed read to its cause. Any other code means that the target does not answer. */
 const causes: ReadonlyMap<string, Cause> = new Map([
   ['ROLLOUT_RECORD_INVALID', 'record-damaged'],
+  ['ROLLOUT_LATER_FORMAT', 'later-format'],
   ['CLUSTER_FORBIDDEN', 'access-refused'],
   ['CLUSTER_UNAUTHENTICATED', 'access-refused'],
   ['EACCES', 'access-refused'],

@@ -45,6 +45,7 @@ export function stopIntent(names: readonly string[], select: Select): ActionInte
   })
   return {
     ...intent,
+    isWayOut: true,
     async draft(changeContext, options) {
       const draft = await intent.draft(changeContext, options)
       const { plan, situation } = draft

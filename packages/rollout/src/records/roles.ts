@@ -21,7 +21,7 @@ const record = defineRecord({
   schema: rolesSchema,
   onDamage: 'refuse',
   loss: 'This cluster does not know which cluster is active.',
-  remedy: 'Use the version that wrote it. Otherwise delete it, so that the record of another cluster counts.',
+  remedy: 'Delete it, so that the record of another cluster counts.',
 })
 
 export async function readRoles({ records }: Target, signal: AbortSignal): Promise<Roles | undefined> {

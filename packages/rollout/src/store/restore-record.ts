@@ -94,8 +94,7 @@ const defineRestore = (purpose: RestoreRecord['purpose']) =>
     schema: restoreSchema,
     onDamage: 'refuse',
     loss: 'That restore can be neither continued nor undone, and no further one can begin.',
-    remedy:
-      'Use the version that wrote it. Otherwise check that the component has the right data, and delete the record.',
+    remedy: 'Check that the component has the right data, and delete the record.',
   })
 
 const recordsByPurpose = {

@@ -1,11 +1,12 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import { isRecord } from '@windlass/interfaces/json-text'
 import type { z } from 'zod'
 
 /** Describes one kind of record that Windlass keeps for itself. */
 export interface RecordDefinition<Value = unknown> {
   /** The name of the record, in which `*` stands for a key such as a component or a number. */
   readonly name: string
-  /** The schema includes the version, if the record has one. A record of a later version does not match, and counts as damaged. */
+  /** The schema includes the version, if the record has one. A higher one, or a number in `format`, marks a later format. */
   readonly schema: z.ZodType<Value>
   /** Whether a damaged record reads as a missing one, or fails whatever needs it. */
   readonly onDamage: 'ignore' | 'refuse'
@@ -23,9 +24,23 @@ export interface InspectedRecord<Value> {
 
 export function describeDamage({ loss, remedy }: RecordDefinition, place: string): Record<'message' | 'hint', string> {
   return {
-    message: `The record ${place} cannot be read: it is damaged, or a newer version of Windlass wrote it. ${loss}`,
+    message: `The record ${place} cannot be read: it is damaged. ${loss}`,
     hint: remedy ?? 'Windlass writes it again when it has something to record, and keeps a copy.',
   }
+}
+
+/** Returns the error for a record that its schema has rejected, if a later version of Windlass has written it. */
+export function laterFormatError(content: unknown, { issues }: z.ZodError, place: string): CodedError | undefined {
+  const { format, version } = isRecord(content) ? content : {}
+  const isKnownBelow = (known: unknown) => typeof version === 'number' && Number(known) < version
+  const hasLaterVersion = issues.some(
+    (issue) => issue.code === 'invalid_value' && issue.path.join() === 'version' && issue.values.every(isKnownBelow),
+  )
+  if (typeof format !== 'number' && !hasLaterVersion) return undefined
+  return new CodedError('ROLLOUT_LATER_FORMAT', `A later version of Windlass has written the record ${place}.`, {
+    hint: 'Upgrade Windlass. Until then, `stop`, `down` and `logs` work.',
+    details: { record: place },
+  })
 }
 
 const reportedMs = 7 * 86_400_000
@@ -41,9 +56,10 @@ export function recentlyReplaced(copyName: string): string | undefined {
   return Date.now() - Number(atMs) < reportedMs ? name : undefined
 }
 
-/** Error codes of record stores which mean that the record itself is damaged. */
+/** Error codes of record stores which mean that the record itself cannot be read. */
 const damageCodes: ReadonlySet<string> = new Set([
   'ROLLOUT_RECORD_INVALID',
+  'ROLLOUT_LATER_FORMAT',
   'CLUSTER_RECORD_DAMAGED',
   'LOCAL_STATE_UNREADABLE',
 ])

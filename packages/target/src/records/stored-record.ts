@@ -4,6 +4,7 @@ import {
   describeDamage,
   type InspectedRecord,
   isDamage,
+  laterFormatError,
   type RecordDefinition,
   recentlyReplaced,
 } from './record-definition.ts'
@@ -21,8 +22,19 @@ interface StoredDefinition<Value> extends RecordDefinition<Value> {
   readonly isWrittenUnderLock?: boolean
 }
 
-/** The contents of the damaged records that were read from each store, by name. Remembering them spares each write a request. */
-const damagedContents = new WeakMap<RecordStore, Map<string, unknown>>()
+interface UnreadableRecord {
+  readonly content: unknown
+  readonly damage: CodedError
+}
+
+/** The records of each store that could not be read, by name. Remembering them spares each write a request. */
+const unreadable = new WeakMap<RecordStore, Map<string, UnreadableRecord>>()
+
+/** Throws `ROLLOUT_LATER_FORMAT` if a record that was read from this store has a later format. */
+export function refuseLaterFormats(records: RecordStore): void {
+  for (const { damage } of unreadable.get(records)?.values() ?? [])
+    if (damage.code === 'ROLLOUT_LATER_FORMAT') throw damage
+}
 
 /** Reads and writes one kind of record in the store of a target. */
 class StoredRecord<Value> {
@@ -44,25 +56,28 @@ class StoredRecord<Value> {
 
   async inspect({ records, signal }: StoredRecords, key?: string | number): Promise<InspectedRecord<Value>> {
     const name = this.nameOf(key)
-    const damaged = (content: unknown, cause: unknown) => {
-      damagedContents.set(records, (damagedContents.get(records) ?? new Map()).set(name, content))
+    const remember = (content: unknown, damage: CodedError) => {
+      unreadable.set(records, (unreadable.get(records) ?? new Map()).set(name, { content, damage }))
+      return { damage }
+    }
+    const damageOf = (cause: unknown) => {
       const { message, hint } = describeDamage(this.definition, name)
-      return { damage: new CodedError('ROLLOUT_RECORD_INVALID', message, { hint, cause, details: { record: name } }) }
+      return new CodedError('ROLLOUT_RECORD_INVALID', message, { hint, cause, details: { record: name } })
     }
     try {
       const { isWrittenUnderLock = false } = this.definition
       const content = await records.read({ name, isWrittenUnderLock, signal })
       const { data: value, error } = this.definition.schema.optional().safeParse(content)
-      if (error) return damaged(content, error)
-      damagedContents.get(records)?.delete(name)
+      if (error) return remember(content, laterFormatError(content, error, name) ?? damageOf(error))
+      unreadable.get(records)?.delete(name)
       return { value }
     } catch (error) {
       if (!isDamage(error)) throw error
-      return damaged(null, error)
+      return remember(null, damageOf(error))
     }
   }
 
-  /** Throws `ROLLOUT_RECORD_INVALID` if the definition refuses damage. */
+  /** Throws `ROLLOUT_RECORD_INVALID` or `ROLLOUT_LATER_FORMAT` if the definition refuses damage. */
   async read(stored: StoredRecords, key?: string | number): Promise<Value | undefined> {
     const { value, damage } = await this.inspect(stored, key)
     if (damage && this.definition.onDamage === 'refuse') throw damage
@@ -72,11 +87,11 @@ class StoredRecord<Value> {
   /** Stores a value, or deletes the record for `undefined`. A record that was read as damaged is copied first. */
   async write({ records, signal }: StoredRecords, value: Value | undefined, key?: string | number): Promise<void> {
     const name = this.nameOf(key)
-    const content = damagedContents.get(records)?.get(name)
-    if (content !== undefined) {
+    const replaced = unreadable.get(records)?.get(name)
+    if (replaced) {
       if (records.copyDamaged) records.copyDamaged(name)
-      else await records.write({ name: copyNameOf(name), value: content, signal })
-      damagedContents.get(records)?.delete(name)
+      else await records.write({ name: copyNameOf(name), value: replaced.content, signal })
+      unreadable.get(records)?.delete(name)
     }
     await (value === undefined ? records.remove({ name, signal }) : records.write({ name, value, signal }))
   }

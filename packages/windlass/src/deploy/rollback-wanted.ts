@@ -10,6 +10,7 @@ import { type RollbackState, rollbackState } from '@windlass/rollout/rollback-st
 import { migratedVerdict, readVerdicts } from '@windlass/rollout/verdicts'
 import { parseStack } from '@windlass/stack/stack'
 import { refuseUnknownComponents, withComponents } from '@windlass/stack/with-components'
+import { refuseLaterFormats } from '@windlass/target/stored-record'
 import type { OpenedTarget } from '../target/opened-target.ts'
 import { keptInUndo, withValuesOfOthers } from './edited-secrets.ts'
 import { withAdoptedSecretsKept } from './kept-secrets.ts'
@@ -27,6 +28,7 @@ export async function readRollbackChoice(flags: ChoiceFlags, target: OpenedTarge
   const stored = { records: target.records, signal }
   const { releases, damaged } = await readHistory(stored)
   const verdictOf = await readVerdicts(stored).catch(mayFail({ fallback: migratedVerdict }))
+  refuseLaterFormats(target.records)
   // Only in a cluster can other tools scale a service or edit a Secret.
   const observation = target.storedValues || keepsSecrets ? await target.observe({ isQuick: true, signal }) : undefined
   const choice = { releases, damaged, isEmergency, keepsSecrets, verdictOf, observation }

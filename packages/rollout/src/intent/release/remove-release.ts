@@ -78,7 +78,7 @@ export async function removeRelease(options: RemoveOptions): Promise<RemoveResul
     await settledObservation(options, [])
   const { what, command } = headingOf('down', options.volumes === 'delete' && '--volumes', options.leaves && '--leave')
   const draft = (changeContext: ChangeContext) => draftRemoval({ ...options, ...changeContext })
-  return change(options, { what, command, draft })
+  return change(options, { what, command, draft, isWayOut: true })
 }
 
 async function draftRemoval(options: RemoveOptions): Promise<IntentDraft<Plan, RemovalEnd>> {

@@ -96,7 +96,11 @@ async function tryRollBack(run: FailedRun): Promise<Attempt> {
   const { target, clock, signal, emit, holder, deadlines = {}, observe, hold } = run
   try {
     const changeContext = { target, clock, signal, emit, holder, deadlines, observe, hold }
-    const result = await change(changeContext, { what: 'rollback', draft: () => draftRollBack(run) }, { consents })
+    const result = await change(
+      changeContext,
+      { what: 'rollback', draft: () => draftRollBack(run), isWayOut: true },
+      { consents },
+    )
     return { ...result.attempt, testRequests: result.verdict.testRequests }
   } catch (error) {
     run.lost.throwIfAborted()

@@ -1,3 +1,4 @@
+import { refuseLaterFormats } from '@windlass/target/stored-record'
 import { type Changed, type ChangeOptions, openChange, runAndVerify } from '../../change/change.ts'
 import { type ChangeContext, cancellable, type HeldChangeContext, holding } from '../../change/change-context.ts'
 import { conclude } from '../../change/conclude.ts'
@@ -62,7 +63,7 @@ export function runRelease(
 async function releaseInOrder(held: HeldChangeContext, intent: ReleaseIntent, options: DraftOptions) {
   const planning = cancellable(held)
   const proposal: ReleaseProposal = await afterOrdinaryStarts(planning, async () => {
-    const facts = await gatherFacts(planning, intent, options)
+    const facts = await gatherFacts(planning, intent, options).finally(() => refuseLaterFormats(held.target.records))
     const draft = await planFromState(facts)
     return checkDraft(planning, draft, options)
   })
