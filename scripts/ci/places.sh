@@ -4,6 +4,7 @@
 on_machine() { "$@"; }
 # The command gets a network of its own, from which no node can dial out.
 on_loopback() { unshare --net sh -c 'ip link set lo up && exec "$@"' sh "$@"; }
+on_own_mounts() { on_loopback unshare --mount "$@"; }
 on_offline() { on_loopback env npm_config_offline=true PIP_NO_INDEX=1 PIP_FIND_LINKS="$work/dapp/wheels" "$@"; }
 on_newest_caddy() { env PATH="$work/newest-caddy/bin:$PATH" "$@"; }
 on_cluster() { if [ -d "$shared" ]; then cluster exec env npm_config_offline=true "$@"; else "$@"; fi; }

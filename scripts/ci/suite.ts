@@ -69,7 +69,7 @@ export interface Suite {
   /** The preparations are made in this order, and each only once in a run. */
   readonly needs?: readonly Preparation[]
   /** places.sh has a function `on_PLACE` for each place. The default is `machine`. */
-  readonly place?: 'cluster' | 'podman' | 'docker' | 'newest_caddy' | 'loopback' | 'offline'
+  readonly place?: 'cluster' | 'podman' | 'docker' | 'newest_caddy' | 'loopback' | 'own_mounts' | 'offline'
   /** The command gets the test files as arguments. The default is `npx vitest run`. */
   readonly command?: string
 }

@@ -55,6 +55,15 @@ export const suites: readonly Suite[] = [
     required: true,
   },
   {
+    name: 'full-disk',
+    minutes: 3,
+    waits: true,
+    project: 'exhaustive',
+    tests: ['test/**/full-disk*.exhaustive'],
+    place: 'own_mounts',
+    required: true,
+  },
+  {
     name: 'services-smoke',
     minutes: 1,
     repeats: ['packages/detect/src/roles.services'],

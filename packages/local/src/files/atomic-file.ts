@@ -1,24 +1,27 @@
 import { randomUUID } from 'node:crypto'
-import { closeSync, fsyncSync, openSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { closeSync, fsyncSync, openSync, readdirSync, readFileSync, renameSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
 import { systemCode } from '@windlass/errors/describe-error'
+import { createFile, withRoom } from './disk-reserve.ts'
 import { nameOfFile } from './home.ts'
 
 /**
  * Replaces a file atomically: a reader sees either the old or the new text, whichever process is killed when.
  *
- * `durable` also survives a crash of the host, at the cost of some milliseconds.
+ * `durable` also survives a crash of the host, at the cost of some milliseconds. On a full disk, it uses the reserve of the home.
  */
 export function writeFileAtomic(path: string, text: string, options: { readonly durable: boolean }): void {
   const temporary = join(dirname(path), `.${basename(path)}.${randomUUID()}`)
-  try {
-    writeFileSync(temporary, text, { flag: 'wx', mode: 0o600, flush: options.durable })
-    renameSync(temporary, path)
-  } catch (error) {
-    deleteOwn(temporary)
-    throw error
-  }
+  withRoom(path, (loan) => {
+    try {
+      createFile(temporary, text, { durable: options.durable, loan })
+      renameSync(temporary, path)
+    } catch (error) {
+      deleteOwn(temporary)
+      throw error
+    }
+  })
   if (options.durable) syncDirectory(dirname(path))
 }
 

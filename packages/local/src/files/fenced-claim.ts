@@ -1,9 +1,10 @@
 import { randomUUID } from 'node:crypto'
-import { linkSync, writeFileSync } from 'node:fs'
+import { linkSync } from 'node:fs'
 import { join } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
 import { systemCode } from '@windlass/errors/describe-error'
 import { listFiles, readFileIfPresent, writeFileAtomic } from './atomic-file.ts'
+import { withRoom } from './disk-reserve.ts'
 
 /**
  * A claim that one process holds at a time, stored as numbered files in its own directory: the highest number is
@@ -62,9 +63,9 @@ export function giveUpClaim(directory: string, number: number): void {
 /** Creates a file with all of its text at once; false if it already exists. */
 function createWhole(directory: string, path: string, text: string): boolean {
   const temporary = join(directory, `.${randomUUID()}`)
-  writeFileSync(temporary, text, { mode: 0o600 })
   try {
-    linkSync(temporary, path)
+    writeFileAtomic(temporary, text, { durable: false })
+    withRoom(path, () => linkSync(temporary, path))
     return true
   } catch (error) {
     if (systemCode(error) === 'EEXIST') return false

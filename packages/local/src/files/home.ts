@@ -3,6 +3,7 @@ import { homedir } from 'node:os'
 import { basename, join, resolve } from 'node:path'
 import { restrictToOwner } from '@windlass/data/own-files'
 import { variableOfKey } from '@windlass/interfaces/process-environment'
+import { withRoom } from './disk-reserve.ts'
 
 const directories = [
   'desired',
@@ -31,6 +32,7 @@ const directories = [
  * | `status/<replica>.<digest>.ready` | supervisor | Caddy may use the ports of that version |
  * | `status/port-<n>.starting`, `.moved` | supervisor | Caddy must wait, or use the spare slot |
  * | `supervisor/<n>` | supervisor | claim to be the only supervisor of this directory |
+ * | `supervisor/.reserve/` | both | space for records on a full disk |
  * | `data/<component>-<ordinal>/` | processes | data of a replica; kept unless volumes are to be deleted |
  * | `volumes/<id>.json` | commands | all data directories that a process set has ever had |
  * | `config/<component>-<hash>.json` | commands | configuration file of a process |
@@ -50,7 +52,7 @@ const directories = [
  * | `programs/run/<replica>/` | supervisor | where a replica runs while its own directory holds other code |
  * | `programs/kept/`, `programs/<hash>/` | processes | data that may exist nowhere else; the second is of format 3 |
  * | `secrets/<name>-<hash>` | commands | value of a secret, 0600 |
- * | `logs/<replica>.log` | processes | output of the current run |
+ * | `logs/<replica>.log` | relays | output of the current run |
  * | `logs/<replica>.log.<run>.<part>` | supervisor | earlier runs, and earlier parts of a run with much output |
  * | `logs/<log>.times` | supervisor | when the lines of that log file were written |
  * | `logs/supervisor.log` | supervisor | its own log, JSON lines |
@@ -68,7 +70,7 @@ export function homeAt(root: string): Home {
 
 /** Creates every missing directory. */
 export function ensureHome(home: Home): void {
-  for (const path of Object.values(home)) mkdirSync(path, { recursive: true, mode: 0o700 })
+  for (const path of Object.values(home)) withRoom(path, () => mkdirSync(path, { recursive: true, mode: 0o700 }))
   // The directory may already have existed, with other permissions.
   restrictToOwner(home.secrets)
   const ignoreFile = ignoreFileOf(home)

@@ -1,7 +1,9 @@
 import { type ChildProcess, spawn } from 'node:child_process'
-import { closeSync, openSync } from 'node:fs'
+import { closeSync } from 'node:fs'
+import { ifReadable } from '../files/file-facts.ts'
 import { type Home, supervisorLogOf } from '../files/home.ts'
 import { limitSupervisorLog } from '../logs/log-files.ts'
+import { openLog } from '../logs/output-relay.ts'
 import { supervisorEntry } from '../supervisor-entry.ts'
 
 /**
@@ -14,8 +16,8 @@ export function startSupervisor(
   inherited: Readonly<Record<string, string>>,
   [node = process.execPath, entry = supervisorEntry]: readonly string[] = [],
 ): ChildProcess {
-  limitSupervisorLog(home)
-  const log = openSync(supervisorLogOf(home), 'a', 0o600)
+  ifReadable(() => limitSupervisorLog(home))
+  const log = openLog(supervisorLogOf(home))
   try {
     const child = spawn(node, [entry, home.root], {
       cwd: home.root,

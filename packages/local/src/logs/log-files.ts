@@ -2,6 +2,8 @@ import { appendFileSync, renameSync, statSync, truncateSync, writeFileSync } fro
 import { join } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
 import { ifPresent, listFiles } from '../files/atomic-file.ts'
+import { freeBytesAt, fullDiskBytes, isDiskFull, withRoom } from '../files/disk-reserve.ts'
+import { ifReadable } from '../files/file-facts.ts'
 import { type Home, supervisorLogOf } from '../files/home.ts'
 import { runCommandSync } from '../run-command.ts'
 import { readRange, sizeOf } from './file-ranges.ts'
@@ -12,6 +14,7 @@ const keptParts = 3
 const mostParts = 30
 const roomBytes = 32 * 2 ** 20
 const partBytes = 2 ** 20
+const keptEndBytes = 2 ** 18
 
 /** A finished log file: a whole run, or one part of a run with much output. */
 export interface LogPart {
@@ -49,8 +52,10 @@ export function beginRun(home: Home, replica: string, lastRun: number): number {
   if (sizeOf(live) > 0) {
     endLastLine(live)
     const part = nextPart(home, replica, run)
-    moveTimes(live, part)
-    renameSync(live, part)
+    withRoom(live, () => {
+      moveTimes(live, part)
+      renameSync(live, part)
+    })
   }
   dropOldParts(home, replica)
   return run + 1
@@ -68,12 +73,21 @@ function endLastLine(live: string): void {
   }
 }
 
-/** Moves the output of a running process to a finished file once it, or the file with its times, exceeds `maxBytes`. */
+/**
+ * Moves the output of a running process to a finished file once it, or the file with its times, exceeds `maxBytes`. Without room
+ * for that copy, only its end stays.
+ */
 export function rotateBySize(home: Home, replica: string, run: number, maxBytes: number): void {
   const live = logPathOf(home, replica)
   if (Math.max(sizeOf(live), sizeOf(timesPathOf(live))) <= maxBytes) return
+  if (freeBytesAt(home.logs) < sizeOf(live) + fullDiskBytes) {
+    keepEnd(live)
+    return
+  }
   const part = nextPart(home, replica, run)
   const copy = `${part}.copy`
+  using leftover = new DisposableStack()
+  leftover.defer(() => deleteOwn(copy))
   const movedBytes = moveOutput(live, copy)
   const staying = marksOfRange(live, movedBytes, Number.POSITIVE_INFINITY)
   moveTimes(live, part)
@@ -84,6 +98,22 @@ export function rotateBySize(home: Home, replica: string, run: number, maxBytes:
     live,
     staying.map((mark) => ({ ...mark, endBytes: mark.endBytes - movedBytes })),
   )
+}
+
+/** Gives back the space of a run that has ended on a full disk. Its last lines stay. */
+export function shrinkOnFullDisk(home: Home, replica: string, run: number): void {
+  if (!isDiskFull(home.logs)) return
+  for (const part of logPartsOf(home, replica)) if (part.run === run) deletePart(part)
+  const live = logPathOf(home, replica)
+  if (sizeOf(live) > partBytes) keepEnd(live)
+}
+
+function keepEnd(live: string): void {
+  const end = readRange(live, Math.max(0, sizeOf(live) - keptEndBytes), keptEndBytes)
+  truncateSync(live)
+  deleteOwn(timesPathOf(live))
+  // Another writer may have taken the space.
+  ifReadable(() => appendFileSync(live, end.subarray(end.indexOf('\n') + 1)))
 }
 
 /**
@@ -138,7 +168,11 @@ function dropOldParts(home: Home, replica: string): void {
   for (const [index, part] of logPartsOf(home, replica).toReversed().entries()) {
     totalBytes += sizeOf(part.path) + sizeOf(timesPathOf(part.path))
     if (index < keptParts || (index < mostParts && totalBytes <= roomBytes)) continue
-    deleteOwn(timesPathOf(part.path))
-    deleteOwn(part.path)
+    deletePart(part)
   }
+}
+
+function deletePart({ path }: LogPart): void {
+  deleteOwn(timesPathOf(path))
+  deleteOwn(path)
 }

@@ -2,8 +2,8 @@ import { appendFileSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { readRange, sizeOf } from './file-ranges.ts'
 
 /*
- * A program writes straight to its log file, because a pipe would block or kill it when the reader dies. The times of its lines
- * are therefore in a second file, `<log>.times`. After a header, each line of that file is a mark: a size of the log, and the
+ * A log file has the output of a program unchanged, because its relay only copies. The times of its lines are therefore in
+ * a second file, `<log>.times`. After a header, each line of that file is a mark: a size of the log, and the
  * time at which it was reached. All lines have the same length, so a reader finds a mark without reading the others.
  */
 

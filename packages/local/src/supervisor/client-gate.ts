@@ -9,7 +9,7 @@ import { routesOf } from '../state/caddy/written-config.ts'
 import { type Launch, readDesiredSets } from '../state/desired-set.ts'
 import { isLocked } from '../state/lease-holder.ts'
 import { readStartRules } from '../state/start-rules.ts'
-import type { Run } from './run-process.ts'
+import type { Run } from './run.ts'
 import type { HealthFinding } from './watch-health.ts'
 
 /*

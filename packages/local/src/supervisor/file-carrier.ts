@@ -1,3 +1,4 @@
+import { withRoom } from '../files/disk-reserve.ts'
 import type { Home } from '../files/home.ts'
 import { carryFilesTo, exchangeFiles } from '../releases/carry-files.ts'
 import { recordWrittenFiles } from '../releases/left-files.ts'
@@ -28,8 +29,9 @@ export class FileCarrier implements Disposable {
 
   /** The process must start in the same tick. Throws if it would start without its files. */
   beforeStart(id: string, { name, launch }: DesiredReplica): void {
-    if (!runsFromRelease(launch) || launch.content === undefined) return
-    carryFilesTo(this.#stateOf(id), { replica: name, content: launch.content })
+    const { content } = launch
+    if (!runsFromRelease(launch) || content === undefined) return
+    withRoom(this.#home.root, () => carryFilesTo(this.#stateOf(id), { replica: name, content }))
     this.#schedule(id, exchangeMs)
   }
 

@@ -1,5 +1,6 @@
 import { writeSync } from 'node:fs'
 import { serveDrill } from '../backups/drill/drill-agent.ts'
+import { keepReserve } from '../files/disk-reserve.ts'
 import { giveUpClaim, readClaim } from '../files/fenced-claim.ts'
 import { protectUnmarkedHome } from '../files/git-protection.ts'
 import { ensureHome, homeAt } from '../files/home.ts'
@@ -11,7 +12,7 @@ import { supervise } from './supervise.ts'
 
 // The program of the supervisor. Its arguments are the directory that it manages, and a role if it has another one.
 
-const gitCheckIntervalMs = 10_000
+const upkeepIntervalMs = 10_000
 
 // Until `supervise` listens, a request to record written files must not end the process.
 process.on(checkSignal, () => {})
@@ -38,7 +39,8 @@ async function runSupervisor(): Promise<void> {
   if (claim === undefined) return
   log('supervising', { home: home.root, pid: process.pid })
   // The project may become a Git checkout while it runs.
-  setInterval(() => protectUnmarkedHome(home), gitCheckIntervalMs).unref()
+  setInterval(() => protectUnmarkedHome(home), upkeepIntervalMs).unref()
+  setInterval(() => keepReserve(home.root), upkeepIntervalMs).unref()
   const holdsClaim = () => readClaim(home.supervisor).text === claim.text
   await supervise({ home, number: claim.number, log, signal: stop.signal, halt: halt.signal, holdsClaim })
   if (!holdsClaim()) return log('the home was replaced', {})

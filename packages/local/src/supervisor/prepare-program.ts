@@ -1,7 +1,9 @@
 import { mkdirSync } from 'node:fs'
 import { configFileVariable } from '@windlass/interfaces/process-environment'
+import { withRoomLater } from '../files/disk-reserve.ts'
 import { composeProgram } from '../launch/compose-command.ts'
 import { containerProgram } from '../launch/container-command.ts'
+import { restoreSharedLinks } from '../releases/shared-paths.ts'
 import { configFile } from '../state/config-file.ts'
 import type { DesiredReplica } from '../state/desired-set.ts'
 import { clearOutputs } from '../state/job-outputs.ts'
@@ -14,12 +16,18 @@ export function networkNames({ component }: SetFacts, replica: string): readonly
 }
 
 /** Prepares the data directory of a replica and its code or container, and returns what must be started. */
-export async function prepareProgram(
+export function prepareProgram(...start: Parameters<typeof prepare>): Promise<Program> {
+  const [, { home }] = start
+  return withRoomLater(home.root, () => prepare(...start))
+}
+
+async function prepare(
   { name, launch, digest, care }: DesiredReplica,
   { home, log }: RunnerContext,
   { set, place }: { readonly set: SetFacts; readonly place: ProgramPlace },
 ): Promise<Program> {
   const { container, content, dataDirectory } = launch
+  restoreSharedLinks(home, set.id, launch)
   mkdirSync(dataDirectory, { recursive: true, mode: 0o700 })
   clearOutputs(launch)
   // The program reads this file itself, so the spare cannot stand in for it.

@@ -3,10 +3,10 @@ import { describeError } from '@windlass/errors/describe-error'
 import { createWakeup } from '@windlass/interfaces/wakeup'
 import { maskSecrets } from '../code/mask-secrets.ts'
 import { reserveName } from '../compose/reserved-name.ts'
-import { beginRun, logPathOf, rotateBySize } from '../logs/log-files.ts'
+import { ifReadable } from '../files/file-facts.ts'
+import { beginRun, logPathOf, shrinkOnFullDisk } from '../logs/log-files.ts'
 import { isOfThisBoot } from '../processes/process-identity.ts'
 import { inheritedByVersion } from '../releases/release-programs.ts'
-import { restoreSharedLinks } from '../releases/shared-paths.ts'
 import { stopContainer } from '../state/container-records.ts'
 import { type DesiredReplica, isOwnProgram, type Launch } from '../state/desired-set.ts'
 import { forgetFinished, hasFinished } from '../state/finished-jobs.ts'
@@ -15,12 +15,12 @@ import { withSecretVariables } from '../state/secret-files.ts'
 import { exitedDetail, type ProcessExit, type ReplicaStatus } from '../state/set-status.ts'
 import { isMigration } from '../state/start-rules.ts'
 import { isHeldByVoteGuard, isStopped, isStoppedOutside } from '../state/stops.ts'
+import { checkRun } from './check-run.ts'
 import { closeGate, closeGateDuring, limitHold, openGate, withHold } from './client-gate.ts'
 import { containerChecks } from './container-checks.ts'
 import { recordEngineOutage } from './engine-outage.ts'
-import { endPredecessors } from './guards/compose-obstacle.ts'
 import { findLostVote, rememberData } from './guards/data-guard.ts'
-import { findHold, findStartObstacle } from './guards/start-obstacle.ts'
+import { findFirstObstacle } from './guards/first-obstacle.ts'
 import { guardVotes } from './guards/vote-guard.ts'
 import { completed, interrupted, judgeEnd, restsForGood } from './judge-end.ts'
 import { withLastLines } from './last-lines.ts'
@@ -31,16 +31,8 @@ import { prepareProgram } from './prepare-program.ts'
 import { ProgramPlace } from './program-place.ts'
 import { recordCompletion } from './record-completion.ts'
 import { resumeRun } from './resume-run.ts'
-import {
-  adoptProcess,
-  drainReplica,
-  type EndOfProcess,
-  exitOf,
-  newRun,
-  type ProcessHandle,
-  type Run,
-  startProcess,
-} from './run-process.ts'
+import { type EndOfProcess, exitOf, newRun, type ProcessHandle, type Run } from './run.ts'
+import { adoptProcess, drainReplica, startProcess, untilLogged } from './run-process.ts'
 import type { RunnerContext, SetFacts, StartObstacle } from './runner-context.ts'
 import { JobSchedule } from './schedule.ts'
 import { hasLostNetwork } from './shared-network.ts'
@@ -193,19 +185,15 @@ export class ReplicaRunner {
         this.#restUntilMs = forever
         return this.#find(completed, { startedAtMs: Date.now() })
       }
-      const obstacle =
-        (await findHold(home, wanted, { ignoresStop: this.#job.isManual })) ??
-        (await endPredecessors(home, this.#set.id, wanted)) ??
-        (await findStartObstacle(home, wanted, this.#context.running)) ??
-        this.#context.powerCut.findObstacle({ set: this.#set, wanted, status: this.#status })
+      const start = { set: this.#set, wanted, status: this.#status }
+      const obstacle = await findFirstObstacle(this.#context, start, this.#job)
       if (this.#wanted !== wanted) return
       if (obstacle !== undefined) return this.#holdBack(obstacle)
       const launch = withSecretVariables(home, wanted.launch)
-      restoreSharedLinks(home, this.#set.id, wanted.launch)
       const program = await prepareProgram({ ...wanted, launch }, this.#context, { set: this.#set, place: this.#place })
       using _ = await this.#context.addresses.reserve(wanted, () => this.#run?.hasEnded === false)
-      const start = { set: this.#set, wanted, status: this.#status, onHold: () => this.#wakeup.wake() }
-      const voteObstacle = (await findLostVote(home, wanted)) ?? (await guardVotes(this.#context, start))
+      const onHold = () => this.#endRun(this.#run, 'its key votes elsewhere')
+      const voteObstacle = (await findLostVote(home, wanted)) ?? (await guardVotes(this.#context, { ...start, onHold }))
       if (this.#wanted?.revision !== wanted.revision) return this.#place.close()
       if (voteObstacle !== undefined) {
         this.#place.close()
@@ -234,6 +222,11 @@ export class ReplicaRunner {
     if (schedule) this.#job.noteResult(finding)
     // A manual run must not start later, after its command has reported the failure.
     this.#find(schedule && this.#job.isManual ? this.#schedule(schedule) : finding)
+  }
+
+  #endRun(run: Run | undefined, reason: string | undefined): void {
+    if (run) run.unwell ??= reason
+    this.#wakeup.wake()
   }
 
   /** Rests until the next time of a schedule, and returns the state until then. */
@@ -287,10 +280,9 @@ export class ReplicaRunner {
     })
     const checks = containerChecks(this.#context.home, wanted, { signal, onFinding })
     const mask = (text: string) => maskSecrets(this.#context.home, text)
-    void watchHealth({ care, ports: launch.ports, mask, ...checks, signal, onFinding }).then((unwell) => {
-      run.unwell = unwell
-      this.#wakeup.wake()
-    })
+    void watchHealth({ care, ports: launch.ports, mask, ...checks, signal, onFinding }).then((unwell) =>
+      this.#endRun(run, unwell),
+    )
   }
 
   /** One step in the supervision of a running process. */
@@ -303,9 +295,8 @@ export class ReplicaRunner {
     if (this.#context.addresses.isStale(this.#set, wanted, this.#status)) return this.#stop(run, 'stopped')
     if (run.unwell !== undefined) return this.#stop(run, 'live-probe')
     await this.#wakeup.wait(logLookMs)
-    rotateBySize(this.#context.home, this.#status.name, this.#status.run, wanted.care.maxLogBytes)
-    const danger = await rememberData(this.#context, wanted)
-    if (danger !== undefined) run.unwell = danger
+    const danger = await checkRun(this.#context, { setId: this.#set.id, run, wanted, status: this.#status })
+    run.unwell ??= danger
   }
 
   /** Ends all processes of the replica, also those that its program has left behind. */
@@ -315,13 +306,16 @@ export class ReplicaRunner {
     const { name, stopGraceMs, stopSignal } = this.#status
     const graceMs = Math.max(stopGraceMs, this.#wanted?.care.stopGraceMs ?? 0)
     this.#draining = true
-    const detail = cause === 'exited' ? exitedDetail : `is draining, and has ${graceMs / 1000} s to stop`
+    const why = run.unwell === undefined ? '' : ` because ${run.unwell}`
+    const detail = cause === 'exited' ? exitedDetail : `is draining${why}, and has ${graceMs / 1000} s to stop`
     this.#find(run.handle.hasEndedUnseen ? starting : { state: 'progressing', reason: 'Draining', detail })
     if (cause === 'stopped') this.#context.plannedStops.noteStop(this.#set.id, name)
     if (cause === 'exited') void recordEngineOutage(this.#context, run.launch, this.#status.startedAtMs ?? Date.now())
     if (cause === 'stopped' && run.wasReady && !isStopped(home, name)) await leaveIngress(home, this.#set.id)
     const drain = () => drainReplica({ ...run, dataDirectory: join(home.data, name), graceMs, stopSignal })
     const end = await closeGateDuring(home, run, drain)
+    await untilLogged(run.handle)
+    ifReadable(() => shrinkOnFullDisk(home, name, this.#status.run))
     const byUser = cause === 'exited' ? await followOutsideEnd(this.#context, this.#status, run.launch) : undefined
     if (run.wanted) await rememberData(this.#context, run.wanted)
     // A container that runs after a stop through Docker was started by a user, and `findHold` follows that start.

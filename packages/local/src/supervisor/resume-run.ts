@@ -2,7 +2,7 @@ import { connectContainer } from '../launch/launcher.ts'
 import { joinStackNetwork } from '../processes/container-network.ts'
 import { type DesiredReplica, isOwnProgram } from '../state/desired-set.ts'
 import { networkNames } from './prepare-program.ts'
-import type { Run } from './run-process.ts'
+import type { Run } from './run.ts'
 import type { RunnerContext, SetFacts } from './runner-context.ts'
 
 /** Resumes the supervision of a process that an earlier supervisor started. */

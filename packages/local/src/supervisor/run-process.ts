@@ -1,21 +1,22 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { closeSync, openSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { variableOfKey } from '@windlass/interfaces/process-environment'
 import type { StopSignal } from '@windlass/interfaces/stop-signal'
+import { freeBytesAt } from '../files/disk-reserve.ts'
 import { dataDirectoryVariable } from '../files/home.ts'
+import { adoptOutput, openOutput } from '../logs/output-relay.ts'
 import { recordTimes } from '../logs/record-times.ts'
 import { drainContainer } from '../processes/containers.ts'
 import { withMounts } from '../processes/private-mounts.ts'
 import { drainGroup } from '../processes/process-group.ts'
 import { identifyProcess, isRunning, killGroup, type ProcessIdentity } from '../processes/process-identity.ts'
 import { containerOf } from '../state/container-records.ts'
-import type { DesiredReplica, Launch } from '../state/desired-set.ts'
+import type { Launch } from '../state/desired-set.ts'
 import { isNodeProgram } from '../state/render-desired.ts'
-import type { ProcessExit, ReplicaStatus } from '../state/set-status.ts'
 import { staleLockVariables } from './postgres-lock.ts'
 import type { Program } from './program-place.ts'
+import type { EndOfProcess, ProcessHandle } from './run.ts'
 import { explainStartFailure } from './start-failure.ts'
 
 interface StartOptions {
@@ -28,7 +29,7 @@ interface StartOptions {
 }
 
 /**
- * Starts a program in its own process group and with its output directly in its log file. It therefore continues when its
+ * Starts a program in its own process group and with a relay to its log file. It therefore continues when its
  * supervisor is killed, and Ctrl-C in a terminal does not reach it.
  *
  * Rejects with the cause if it cannot be started. `onStarted` is called in the same tick as the start.
@@ -38,72 +39,37 @@ export async function startProcess({ launch, program, inherited, logPath, onStar
   const { entry, directory = dataDirectory } = program
   const command = [...(isNodeProgram(entry) ? [process.execPath] : []), entry, ...program.arguments]
   const [file = '', ...words] = program.mounts ? withMounts(program.mounts, command) : command
-  // The client of a container would take some variables for its own settings. Python buffers what it prints to a file.
+  // The client of a container would take some variables for its own settings. Python buffers what it prints to a pipe.
   const own = container
     ? { ...program.variables, [dataDirectoryVariable]: dataDirectory }
     : { PYTHONUNBUFFERED: '1', ...staleLockVariables(dataDirectory), ...environment }
   const env: Record<string, string> = { ...inherited, ...own }
-  const log = openSync(logPath, 'a', 0o600)
-  try {
-    const launchedAtMs = Date.now()
-    const child = spawn(file, words, { cwd: directory, env, detached: true, stdio: ['ignore', log, log] })
-    if (child.pid === undefined) {
-      const [cause] = await once(child, 'error')
-      throw explainStartFailure({ file, directory, path: env['PATH'], cause })
-    }
-    const ended = new Promise<EndOfProcess>((resolve) => {
-      child.once('exit', (code, signal) => resolve({ code, signal }))
-    })
-    void recordTimes(logPath, ended, true)
-    // A child that has already ended is a zombie until its exit event, so its start time can no longer be read.
-    const identity = identifyProcess(child.pid) ?? { pid: child.pid, started: 'ended at once' }
-    onStarted({ identity, ended }, launchedAtMs)
-  } finally {
-    closeSync(log)
+  using output = openOutput(logPath)
+  const { descriptors, relayed } = output
+  const freeAtStartBytes = freeBytesAt(logPath)
+  const launchedAtMs = Date.now()
+  const child = spawn(file, words, { cwd: directory, env, detached: true, stdio: ['ignore', ...descriptors] })
+  if (child.pid === undefined) {
+    const [cause] = await once(child, 'error')
+    throw explainStartFailure({ file, directory, path: env['PATH'], cause })
   }
+  const ended = new Promise<EndOfProcess>((resolve) => {
+    child.once('exit', (code, signal) => resolve({ code, signal }))
+  })
+  // A child that has already ended is a zombie until its exit event, so its start time can no longer be read.
+  const identity = identifyProcess(child.pid) ?? { pid: child.pid, started: 'ended at once' }
+  const handle = { identity, ended, relayed, freeAtStartBytes }
+  void recordTimes(logPath, untilLogged(handle), true)
+  onStarted(handle, launchedAtMs)
 }
 
-export interface EndOfProcess {
-  /** Code and signal are both null if the process was not our child, because only the parent gets them. */
-  readonly code: number | null
-  readonly signal: string | null
-}
+/** A process that has escaped from its replica may keep the output open. */
+const relayGraceMs = 2_000
 
-/** A running process that a supervisor manages: the leader of a replica's group. */
-export interface ProcessHandle {
-  readonly identity: ProcessIdentity
-  readonly ended: Promise<EndOfProcess>
-  /** Whether it had already ended when this supervisor started. */
-  readonly hasEndedUnseen?: boolean
-}
-
-/** A running process and the observations about it. */
-export interface Run {
-  readonly handle: ProcessHandle
-  readonly revision: string
-  /** Unknown at first for a process that another supervisor started. */
-  launch: Launch | undefined
-  /** This is the last desired state of the process. It is kept after its replica has been removed or changed. */
-  wanted?: DesiredReplica
-  hasEnded: boolean
-  wasReady: boolean
-  /** Why the clients of a process that has never been ready are still held back. */
-  hold?: string | undefined
-  /** The process must be restarted for this reason, although it runs. */
-  unwell: string | undefined
-  watch: AbortController
-}
-
-export function newRun(handle: ProcessHandle, revision: string, launch: Launch | undefined): Run {
-  return { handle, revision, launch, hasEnded: false, wasReady: false, unwell: undefined, watch: new AbortController() }
-}
-
-/** Describes the end of the current run of a replica, for its status. */
-export function exitOf(
-  { run, digest, revision, startedAtMs }: ReplicaStatus,
-  end: EndOfProcess & Pick<ProcessExit, 'pid' | 'cause'>,
-): ProcessExit {
-  return { run, digest, revision, startedAtMs: startedAtMs ?? 0, endedAtMs: Date.now(), ...end }
+/** Waits until a process has ended, and its log has its last lines. */
+export async function untilLogged({ ended, relayed }: ProcessHandle): Promise<void> {
+  await ended
+  await Promise.race([relayed, delay(relayGraceMs)])
 }
 
 const containerRetryMs = 200
@@ -159,9 +125,10 @@ const adoptedLookMs = 250
 /** Adopts a process that another supervisor started. */
 export function adoptProcess(identity: ProcessIdentity, logPath: string): ProcessHandle {
   const hasEndedUnseen = !isRunning(identity)
-  const ended = endOfAdopted(identity)
-  void recordTimes(logPath, ended, false)
-  return { identity, ended, hasEndedUnseen }
+  const relayed = hasEndedUnseen ? Promise.resolve() : adoptOutput(identity.pid, logPath)
+  const handle = { identity, ended: endOfAdopted(identity), relayed, hasEndedUnseen }
+  void recordTimes(logPath, untilLogged(handle), false)
+  return handle
 }
 
 /** Only the parent is notified of the end of a process; any other process must poll. */

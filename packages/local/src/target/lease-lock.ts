@@ -1,6 +1,7 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { Lease, LeaseHolder, LeaseLock } from '@windlass/target/target'
 import { directoryChanges } from '../files/directory-changes.ts'
+import { keepReserve } from '../files/disk-reserve.ts'
 import { type Claim, giveUpClaim, holdsClaim, readClaim, rewriteClaim, takeClaim } from '../files/fenced-claim.ts'
 import { protectUnmarkedHome } from '../files/git-protection.ts'
 import { ensureHome, type Home } from '../files/home.ts'
@@ -14,6 +15,7 @@ export function createLeaseLock(home: Home, now: () => number, onAcquired?: () =
     async acquire({ holder, ttlMs, signal }) {
       signal.throwIfAborted()
       ensureHome(home)
+      keepReserve(home.root)
       protectUnmarkedHome(home)
       const own = identifyProcess(process.pid)
       for (;;) {

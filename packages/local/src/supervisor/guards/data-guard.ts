@@ -68,9 +68,10 @@ async function recordEmptyStart(home: Home, { name }: DesiredReplica): Promise<v
   if (set) await recordTotalLoss(home, set.id, owners)
 }
 
-/** Keeps a node from starting with an older vote than its highest. */
+/** Keeps a node from starting with an older vote than its highest. Rejects if its present vote cannot be recorded. */
 export async function findLostVote(home: Home, replica: DesiredReplica): Promise<StartObstacle | undefined> {
   const detail = await whyVoteIsLost(home, replica)
+  if (detail === undefined) await rememberVote(home, replica)
   return detail === undefined ? undefined : obstacle('VoteLost', detail)
 }
 

@@ -1,14 +1,31 @@
 import { describeError } from '@windlass/errors/describe-error'
+import { validatorKeysVariable } from '@windlass/target/ethereum-operations'
+import { hasRoomForRecords } from '../../files/disk-reserve.ts'
 import type { Home } from '../../files/home.ts'
-import { readDesiredSet } from '../../state/desired-set.ts'
+import { type DesiredReplica, readDesiredSet } from '../../state/desired-set.ts'
 import { isStopped, recordStop } from '../../state/stops.ts'
 import type { RunnerContext, StartObstacle } from '../runner-context.ts'
-import { type Answer, askChain, type SignerStart } from './key-check-program.ts'
+import { type Answer, askChain, mayVote, type SignerStart } from './key-check-program.ts'
 import { findHold } from './start-obstacle.ts'
 
 interface Start extends SignerStart {
-  /** Is called when the replica is held, which may be after its process has started. */
+  /** Is called when the replica is held, which may be after its process has started. It must end that, also without a record. */
   readonly onHold: () => void
+}
+
+const fullDiskRetryMs = 2_000
+
+/** Keeps a signer from starting while neither its votes nor a stop could be recorded. */
+export function findGuardObstacle(
+  home: Home,
+  setId: string,
+  { care, launch }: DesiredReplica,
+): StartObstacle | undefined {
+  if (hasRoomForRecords(home.root)) return undefined
+  if (care.lastVote === undefined && !launch.environment[validatorKeysVariable] && !mayVote(home, setId))
+    return undefined
+  const detail = `The disk of ${home.root} is full, so the guard of its key cannot be stored. It starts once there is room.`
+  return { finding: { state: 'failed', reason: 'StartFailed', detail }, retryMs: fullDiskRetryMs }
 }
 
 /**
@@ -21,8 +38,11 @@ export async function guardVotes(context: RunnerContext, start: Start): Promise<
   const follow = (answer: Answer, isLate: boolean) => {
     log('asked whether the key votes elsewhere', { replica, ...answer, isLate })
     if (answer.state !== 'yes' || isStopped(home, replica) || (isLate && !isStillWanted(home, start))) return
-    recordStop(home, replica, 'boot-guard')
-    start.onHold()
+    try {
+      recordStop(home, replica, 'boot-guard')
+    } finally {
+      start.onHold()
+    }
   }
   const answers = askChain(home, start, {
     occasion: 'start',

@@ -6,6 +6,7 @@ import { closeRunDirectory, replicasInRunDirectories } from '../../code/run-dire
 import { WrittenFiles } from '../../code/written-files.ts'
 import { listDocuments, listFiles } from '../../files/atomic-file.ts'
 import { directoryChanges } from '../../files/directory-changes.ts'
+import { reserveOf } from '../../files/disk-reserve.ts'
 import { removeGitMarker } from '../../files/git-protection.ts'
 import { type Home, ignoreFileOf, setPrefix } from '../../files/home.ts'
 import { damagedCopiesOf, sparesOf } from '../../files/record-file.ts'
@@ -45,6 +46,7 @@ export async function removeHome(home: Home, signal: AbortSignal): Promise<void>
   await deleteReleases(home)
   removeImageTags(home)
   for (const copies of [sparesOf(home), damagedCopiesOf(home)]) deleteOwn(copies)
+  deleteOwn(reserveOf(home.root))
   const { root, ...directories } = home
   const clear = (directory: string) => deleteOwn(directory, (path) => path === directory || isStateFile(home, path))
   for (const directory of Object.values(directories)) {

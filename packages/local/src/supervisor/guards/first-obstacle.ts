@@ -1,0 +1,21 @@
+import type { RunnerContext, StartObstacle } from '../runner-context.ts'
+import { endPredecessors } from './compose-obstacle.ts'
+import type { SignerStart } from './key-check-program.ts'
+import { findHold, findStartObstacle } from './start-obstacle.ts'
+import { findGuardObstacle } from './vote-guard.ts'
+
+/** Asks the guards that come before the preparation of a program, in their order. A manual run of a job ignores a stop. */
+export async function findFirstObstacle(
+  { home, running, powerCut }: RunnerContext,
+  start: SignerStart,
+  { isManual }: { readonly isManual: boolean },
+): Promise<StartObstacle | undefined> {
+  const { set, wanted } = start
+  return (
+    (await findHold(home, wanted, { ignoresStop: isManual })) ??
+    findGuardObstacle(home, set.id, wanted) ??
+    (await endPredecessors(home, set.id, wanted)) ??
+    (await findStartObstacle(home, wanted, running)) ??
+    powerCut.findObstacle(start)
+  )
+}
