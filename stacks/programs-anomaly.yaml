@@ -22,7 +22,7 @@ components:
   redis:
     kind: database
     image: docker.io/library/redis:8
-    args: [--protected-mode, "no", --dir, /data]
+    args: [--protected-mode, "no", --dir, /data, --appendonly, "yes"] # so that a crash keeps the alerts
     ports: { redis: 6379 }
 
   kafka:

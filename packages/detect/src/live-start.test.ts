@@ -116,3 +116,23 @@ test('a detector is ready only once the history of its node is restored', async 
   await rmdir(obstacle)
   await expect.poll(async () => (await detector.get('/health/ready')).status, patiently).toBe(200)
 })
+
+test('a later training leaves the sample out, and keeps the model while too few transactions remain', async () => {
+  await using directory = await temporaryDirectory()
+  await using node = await FakeNode.start({ transactions: 20 })
+  const sources = [{ kind: 'blocks' as const, path: 'mainnet-sample' }, sourceAt(node.url)]
+  const settings = { sources, training: { minTransactions: 50 } }
+  await using detector = await runDetector({ dataDir: directory.path, settings })
+  const states = async () => (await detector.status()).sources.map((one) => one.phase)
+  await expect.poll(states, patiently).toEqual(['done', 'reading'])
+  const trainAfter = async (blocks: number) => {
+    node.mine(blocks)
+    await expect.poll(async () => (await detector.status()).sources[1]?.transactionsScored).toBe(20 * node.height)
+    await detector.send('POST', '/api/v1/models', {})
+  }
+  await trainAfter(1)
+  await expect.poll(() => detector.text('/api/v1/models'), patiently).toContain('20 transactions have been read')
+  expect(await detector.models()).toMatchObject([{ id: 'model-000001', active: true }])
+  await trainAfter(2)
+  await expect.poll(() => detector.models(), patiently).toMatchObject([{ active: true }, { transactions: 60 }])
+})

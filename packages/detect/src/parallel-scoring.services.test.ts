@@ -230,3 +230,12 @@ test('200,000 messages with separate logs survive a slow partition, an activatio
   const byAlert = Map.groupBy(deliveries, ({ hash, detector }) => `${hash} ${detector}`)
   expect(new Set(deliveries.map(({ id }) => id)).size).toBe(byAlert.size)
 }, 900_000)
+
+test('a consumer with a monitor scores a backlog with the stored model from its first message on', async () => {
+  const monitors = [{ name: 'shop', address: `0x${'1'.repeat(40)}`, event: 'Closed()' }]
+  await using system = await startSystem(services, 1, { monitors })
+  await system.topic.send(textsOf(blocks.slice(0, 2).flat()))
+  await system.run('consumer-0')
+  await system.finished()
+  expect(new Set((await loggedScores(system.topic)).map(({ model }) => model))).toEqual(new Set(['model-000001']))
+})

@@ -202,6 +202,7 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
     readings,
     sources,
     isRead,
+    isForTraining,
     model,
     trainer,
     scorer,

@@ -40,6 +40,8 @@ export interface DetectorOptions {
   readonly sources: readonly Source[]
   /** Returns whether a source is read and scored. The others are only used for training. */
   readonly isRead: (source: Source) => boolean
+  /** Returns whether a source is the bundled sample beside others. Only the first model is trained on it. */
+  readonly isForTraining: (source: Source) => boolean
   readonly model: ActiveModel
   readonly trainer: Trainer
   readonly scorer: BatchScorer
@@ -262,6 +264,7 @@ export class Detector {
   }
 
   async #models(): Promise<readonly Model[]> {
+    await this.model.loadStored()
     if (this.model.current !== undefined) return this.model.all
     this.#interimModel ??= interimModel(this.#options.now())
     return [await this.#interimModel]
@@ -296,7 +299,8 @@ export class Detector {
           await nextTurn()
           turnEndsMs = performance.now() + fileTurnMs
         }
-        if (workOf(source) !== 'scoring' || this.areRulesOff) this.#options.trainer.observe(described)
+        const isLearned = (workOf(source) !== 'scoring' || this.areRulesOff) && !this.#options.isForTraining(source)
+        if (isLearned) this.#options.trainer.observe(described)
         this.#logScored(source, batch)
         await commits.add(batch)
       }
@@ -320,8 +324,8 @@ export class Detector {
       await scorer.publishSummaries(analysis.summaries.takeDue(Number.POSITIVE_INFINITY, now()), signal)
       await scorer.storeAnomalies()
     }
-    // The consumer has already left the group of a topic, so its last messages are delivered again.
-    // Whatever a failing store leaves uncommitted is read again at the next start.
+    // The consumer has already left the group of a topic, so its last messages are delivered again. So is whatever a failing
+    // store leaves uncommitted.
     if (source.kind !== 'kafka') await commits.flush().catch(mayFail())
     this.#finished.add(source)
     if (source.state.phase === 'done')

@@ -38,6 +38,7 @@ export class ActiveModel {
   /** Active models of the registry that this process cannot load. Each is logged once. */
   readonly #unusable = new Set<string>()
   #training: { readonly source: BlockSource; transactions: number } | undefined
+  #loaded: Promise<void> | undefined
 
   constructor(options: ActiveModelOptions) {
     this.#options = options
@@ -101,6 +102,13 @@ export class ActiveModel {
     }
   }
 
+  /** Resolves once the stored models have been loaded for the first time, if there are usable ones. */
+  loadStored(): Promise<void> {
+    // Another process may have replaced the local model while this one was down.
+    this.#loaded ??= this.registry.settled().then(() => this.follow())
+    return this.#loaded
+  }
+
   /**
    * Loads the active models. If there is no usable isolation forest, trains one; if no source provides blocks, on the
    * sample that ships with the detector.
@@ -112,9 +120,7 @@ export class ActiveModel {
     readonly sources: readonly BlockSource[]
     readonly signal: AbortSignal
   }): Promise<TrainedOn | undefined> {
-    // Another process may have replaced the local model while this one was down.
-    await this.registry.settled()
-    await this.follow()
+    await this.loadStored()
     return this.current === undefined
       ? this.#trainFirst(this.#findTrainingSource(options.sources), options.signal)
       : undefined
