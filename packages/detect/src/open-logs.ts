@@ -6,7 +6,7 @@ import { oneByOne } from './read/waiting/wait.ts'
 import type { DetectorConfig } from './schemas/detector-config.ts'
 import type { SharedCache } from './store/redis/shared-cache.ts'
 import { ScoreFiles } from './store/score-files.ts'
-import type { ScoreLog } from './store/score-log.ts'
+import { cachedScores, type ScoreLog } from './store/score-log.ts'
 import { jsonOf, type ScoredTransaction } from './store/scored-transaction.ts'
 
 const defaultDays = 7
@@ -65,10 +65,7 @@ function redisScores(shared: SharedCache): ScoreLog {
       shared.set(new Map(scored.map((one) => [one.transaction.hash, JSON.stringify(jsonOf(one))])))
     },
     flush: async () => {},
-    async find(hash) {
-      const [text] = (await shared.get([hash])) ?? []
-      return typeof text === 'string' ? JSON.parse(text) : undefined
-    },
+    find: (hashes) => cachedScores(shared, [...hashes]),
   }
 }
 
@@ -88,7 +85,7 @@ function reported(log: ScoreLog & Partial<AsyncDisposable>, logger: Logger): Sco
     add: (scored) => store(log.add(scored)),
     flush: () => store(log.flush()),
     write: async (scored) => log.write?.(scored),
-    find: (hash) => log.find(hash),
+    find: (hashes) => log.find(hashes),
     [Symbol.asyncDispose]: async () => log[Symbol.asyncDispose]?.(),
   }
 }
@@ -109,9 +106,12 @@ function buffered(log: ScoreLog & AsyncDisposable): ScoreLog & AsyncDisposable {
   return {
     add: (scored) => add(scored, maxWaiting),
     flush: () => add([], 1).then(() => log.flush()),
-    find: async (hash) => {
-      const scored = waiting.findLast(({ transaction }) => transaction.hash === hash)
-      return scored === undefined ? log.find(hash) : jsonOf(scored)
+    find: async (hashes) => {
+      const unwritten = waiting.filter(({ transaction }) => hashes.has(transaction.hash)).map(jsonOf)
+      const rest = new Set(hashes)
+      for (const { hash } of unwritten) rest.delete(hash)
+      const written = rest.size === 0 ? [] : await log.find(rest)
+      return new Map([...written, ...unwritten.map((one) => [one.hash, one] as const)])
     },
     // What still waits was not committed, so its source delivers it again.
     [Symbol.asyncDispose]: () => log[Symbol.asyncDispose](),

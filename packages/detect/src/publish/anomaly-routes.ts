@@ -1,58 +1,22 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { maxAskedBlocks, undoneBlocksPath, undoneBlocksSchema } from '@windlass/interfaces/alert-text'
 import { z } from 'zod'
-import type { BatchScorer } from '../analyse/batch-scorer.ts'
 import { addressSchema, hashSchema } from '../read/transactions/hex.ts'
 import { fieldsIn } from '../read/transactions/json-content.ts'
-import { oneByOne } from '../read/waiting/wait.ts'
 import type { AnomalyPage, AnomalyStore } from '../store/anomaly-store.ts'
 import type { DroppedBlocks } from '../store/dropped-blocks.ts'
 import { labelSchema } from '../store/label.ts'
 import type { LabelStore } from '../store/label-store.ts'
-import type { SharedCache } from '../store/redis/shared-cache.ts'
-import type { ScoreLog } from '../store/score-log.ts'
-import {
-  type Anomaly,
-  jsonOf,
-  type ScoredTransactionJson,
-  scoredTransactionSchema,
-} from '../store/scored-transaction.ts'
+import { type Anomaly, jsonOf, scoredTransactionSchema } from '../store/scored-transaction.ts'
 import { severities } from '../store/severity.ts'
+import type { FindScored } from './find-scored.ts'
 import { parseRequest, route, type ServerApp } from './requests.ts'
 
 /** What the replicas know about scored transactions. */
 export interface ScoredStores {
   readonly anomalies: AnomalyStore
   readonly labels: LabelStore
-  /** Finds a transaction, whichever process scored it. */
-  readonly find: (hash: string) => Promise<ScoredTransactionJson | undefined>
-}
-
-/**
- * Searches the anomalies of all replicas, then the score log. A search of the log
- * may take long, so there is one at a time, and `found` keeps the results for a while.
- */
-export function findScoredIn(
-  { anomalies, droppedBlocks }: BatchScorer,
-  scoreLog: ScoreLog | undefined,
-  found: SharedCache | undefined,
-): ScoredStores['find'] {
-  const inOrder = oneByOne()
-  return async (hash) => {
-    const [anomaly] = await Promise.allSettled([anomalies.find(hash)])
-    if (anomaly.status === 'fulfilled' && anomaly.value !== undefined) return jsonOf(anomaly.value)
-    const [known] = (await found?.get([hash])) ?? []
-    if (typeof known === 'string') return JSON.parse(known)
-    const logged = await inOrder(async () => {
-      await scoreLog?.flush()
-      return scoreLog?.find(hash)
-    })
-    if (logged?.blockHash && droppedBlocks.has(logged.blockHash)) return undefined
-    if (logged !== undefined) found?.set(new Map([[hash, JSON.stringify(logged)]]))
-    // The transaction may be among the anomalies that cannot be read.
-    else if (anomaly.status === 'rejected') throw anomaly.reason
-    return logged
-  }
+  readonly find: FindScored
 }
 
 const params = z.object({ hash: hashSchema })
@@ -188,7 +152,7 @@ export function addAnomalyRoutes(
 
   app.get('/api/v1/transactions/:hash', shown, async (request) => {
     const { hash } = parseRequest(params, request.params)
-    const scored = await find(hash)
+    const scored = (await find([hash])).get(hash)
     if (scored !== undefined) return scored
     throw new CodedError('DETECT_TRANSACTION_UNKNOWN', `${hash} was not scored recently`, {
       hint: 'Scores are kept for scoreLogDays, 7 by default.',

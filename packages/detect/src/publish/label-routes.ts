@@ -65,7 +65,7 @@ export function addLabelRoutes(
     if (label.expiresAtMs !== undefined && label.expiresAtMs <= now())
       throw badRequest(`expiresAtMs: ${label.expiresAtMs} is in the past; expected a Unix time in milliseconds`)
     // A label can still be changed when its transaction is no longer among the scores.
-    const transaction = (await find(label.hash)) ?? labels.get(label.hash)?.transaction
+    const transaction = (await find([label.hash])).get(label.hash) ?? labels.get(label.hash)?.transaction
     if (transaction === undefined)
       throw new CodedError('DETECT_TRANSACTION_UNKNOWN', `${label.hash} was not scored recently`, {
         hint: 'Label a transaction that is listed, or keep scores for longer with scoreLogDays.',
@@ -76,11 +76,13 @@ export function addLabelRoutes(
   app.post('/api/v1/labels/import', imported, async ({ body, headers }) => {
     const { cases, note, author } = parseRequest(importRequestSchema, body)
     await labels.exchange()
+    const unknown = cases.filter(({ hash, transaction }) => transaction === undefined && labels.get(hash) === undefined)
+    const found = await find(unknown.map(({ hash }) => hash))
     const changed: Omit<Label, 'labelledAtMs'>[] = []
     for (const { hash, label, transaction: given } of cases) {
       const stored = labels.get(hash)
       if (stored?.label === label) continue
-      const transaction = given ?? stored?.transaction ?? (await find(hash))
+      const transaction = given ?? stored?.transaction ?? found.get(hash)
       if (transaction === undefined)
         throw new CodedError('DETECT_TRANSACTION_UNKNOWN', `no label was imported: ${hash} was not scored recently`, {
           hint: 'Import an export that has the time, sender, recipient and amount of each case.',

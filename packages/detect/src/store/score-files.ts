@@ -4,7 +4,7 @@ import { deleteOwn } from '@windlass/data/own-files'
 import { mayFail } from '@windlass/errors/may-fail'
 import { writeAtomically } from '@windlass/service/write-atomically'
 import { oneByOne } from '../read/waiting/wait.ts'
-import type { ScoreLog } from './score-log.ts'
+import type { FoundScores, ScoreLog } from './score-log.ts'
 import {
   jsonOf,
   type ScoredTransaction,
@@ -56,19 +56,22 @@ export class ScoreFiles implements ScoreLog {
   /** Does nothing: {@link add} has already written. */
   async flush(): Promise<void> {}
 
-  async find(hash: string): Promise<ScoredTransactionJson | undefined> {
-    const key = Buffer.from(hash.slice(2, 2 + 2 * keyBytes), 'hex')
+  async find(hashes: ReadonlySet<string>): Promise<FoundScores> {
+    const found = new Map<string, ScoredTransactionJson>()
+    const prefixes = new Set([...hashes].map((hash) => Number.parseInt(hash.slice(2, 10), 16) | 0))
     for (const name of (await this.#days()).reverse()) {
       const path = this.#pathOf(name)
       const index = await readFile(indexOf(path)).catch(() => completeIndex(path))
       await using file = await open(path)
       // The latest score of a transaction comes last.
-      for (let at = index.lastIndexOf(key); at >= 0; at = at === 0 ? -1 : index.lastIndexOf(key, at - 1)) {
-        if (at % entryBytes !== 0) continue
+      for (let at = index.length - (index.length % entryBytes) - entryBytes; at >= 0; at -= entryBytes) {
+        if (!prefixes.has(index.readInt32BE(at))) continue
         const scored = parseLine(await lineAt(file, Number(index.readBigUInt64LE(at + keyBytes))))
-        if (scored?.hash === hash) return scored
+        if (scored !== undefined && hashes.has(scored.hash) && !found.has(scored.hash)) found.set(scored.hash, scored)
+        if (found.size === hashes.size) return found
       }
     }
+    return found
   }
 
   /** Continues the files of a day and deletes expired ones. */

@@ -24,7 +24,11 @@ type DetectorComponent = Extract<Stack['components'][string], { readonly kind: '
 
 /** Sends a request to the detector and returns the checked answer. */
 export type AskDetector = <Schema extends z.ZodType>(
-  request: Pick<CallRequest, 'method' | 'path'> & { readonly body?: unknown; readonly answer: Schema },
+  request: Pick<CallRequest, 'method' | 'path'> & {
+    readonly body?: unknown
+    readonly answer: Schema
+    readonly callMs?: number
+  },
 ) => Promise<z.output<Schema>>
 
 /** Replaces the detector's own hint, which is for HTTP clients. */
@@ -50,11 +54,11 @@ export async function withDetector<Result>(
   const stack = await stackOfRunning(flags, target, context)
   const component = detectorOf(stack, flags.component)
   const authorization = await detectorAuthorization(stack, { ...flags, component }, context)
-  const ask: AskDetector = async ({ method, path, body, answer }) => {
+  const ask: AskDetector = async ({ method, path, body, answer, callMs }) => {
     const headers = body === undefined ? authorization : { ...authorization, 'content-type': 'application/json' }
     const request =
       body === undefined ? { method, path, headers } : { method, path, headers, body: JSON.stringify(body) }
-    return answer.parse(await callDetector({ target, component, signal: context.interruption.drain, request }))
+    return answer.parse(await callDetector({ target, component, signal: context.interruption.drain, request, callMs }))
   }
   const detector = stack?.components[component]
   return await task(ask, detector?.kind === 'detector' ? detector.config : undefined)
@@ -74,7 +78,7 @@ export async function callDetector(options: {
   readonly name?: string
   readonly signal: AbortSignal
   readonly request: CallRequest
-  readonly callMs?: number
+  readonly callMs?: number | undefined
 }): Promise<unknown> {
   const { component, ordinal = 0, name = component, ...call } = options
   const answer = await callReplica({ ...call, clock: systemClock, component, ordinal, port: 'api' })

@@ -60,6 +60,13 @@ export function isRejectedWith(error: unknown, ...reasons: readonly string[]): b
   return error instanceof Error && 'apiId' in error && reasons.includes(String(error.apiId))
 }
 
+/** Returns whether a topic does not exist. For metadata, the client replaces the broker's code with a message of its own. */
+export function isUnknownTopic(error: unknown): boolean {
+  return (
+    isRejectedWith(error, 'UNKNOWN_TOPIC_OR_PARTITION') || describeError(error).message.startsWith('Unknown topic ')
+  )
+}
+
 /** Whether the broker refused a request only because a consumer has joined or left the group. */
 export function isRebalance(error: unknown): boolean {
   return isRejectedWith(error, 'ILLEGAL_GENERATION', 'REBALANCE_IN_PROGRESS')

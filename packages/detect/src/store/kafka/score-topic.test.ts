@@ -26,7 +26,7 @@ test('finds a transaction by its hash, also in a message of version 1', () => {
   const lines = all.map((one) => `${JSON.stringify(jsonOf(one))}\n`).join('')
   for (const message of [encodeScores(all), zstdCompressSync(lines)]) {
     for (const one of [all[3], all.at(-1)])
-      expect(decodeScores(message, one?.transaction.hash)).toEqual(one && [jsonOf(one)])
-    expect(decodeScores(message, `0x${'0'.repeat(64)}`)).toEqual([])
+      expect(decodeScores(message, new Set([one?.transaction.hash ?? '']))).toEqual(one && [jsonOf(one)])
+    expect(decodeScores(message, new Set([`0x${'0'.repeat(64)}`]))).toEqual([])
   }
 })

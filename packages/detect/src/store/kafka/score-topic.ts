@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { constants, zstdCompressSync, zstdDecompressSync } from 'node:zlib'
 import {
   Admin,
@@ -8,10 +9,10 @@ import {
   Producer,
 } from '@platformatic/kafka'
 import { mayFail } from '@windlass/errors/may-fail'
-import { brokerAway, clientOptions, createTopic, isRejectedWith } from '../../read/kafka/kafka-client.ts'
+import { brokerAway, clientOptions, createTopic, isUnknownTopic } from '../../read/kafka/kafka-client.ts'
 import { oneByOne } from '../../read/waiting/wait.ts'
 import type { KafkaSource } from '../../schemas/detector-config.ts'
-import type { ScoreLog } from '../score-log.ts'
+import type { FoundScores, ScoreLog } from '../score-log.ts'
 import type { ScoredTransaction, ScoredTransactionJson } from '../scored-transaction.ts'
 import { isAnomaly, jsonOf, scoredTransactionSchema } from '../scored-transaction.ts'
 
@@ -21,6 +22,12 @@ const createdPartitions = 8
 /** Buffered transactions at which they are sent. They fit into one message even if all go to one partition. */
 const flushTransactions = 4_000
 const fetchBytes = 8 * 1024 * 1024
+/** A search begins with this many of the latest messages, and then doubles each step back. */
+const firstStepMessages = 32n
+/** How long a search runs before other work gets its turn. */
+const turnMs = 10
+/** The clocks of a chain and of the consumers may differ by this much. */
+const clockSkewMs = 60_000
 
 export interface ScoreTopicOptions {
   readonly source: KafkaSource
@@ -32,8 +39,8 @@ export interface ScoreTopicOptions {
 /**
  * A score log in a Kafka topic that consumers write and all replicas read.
  *
- * Each message contains many transactions. The transaction hash selects the partition, so that a lookup reads only one
- * partition.
+ * Each message contains many transactions. The transaction hash selects the partition, so that a look-up reads only one
+ * partition, from its end.
  */
 export class ScoreTopic implements ScoreLog, AsyncDisposable {
   readonly #options: ScoreTopicOptions
@@ -92,54 +99,56 @@ export class ScoreTopic implements ScoreLog, AsyncDisposable {
     }
   }
 
-  async find(hash: string): Promise<ScoredTransactionJson | undefined> {
+  async find(hashes: ReadonlySet<string>): Promise<FoundScores> {
     const { source, clientName } = this.#options
     const options = await clientOptions(source, clientName)
     const consumer = new Consumer({ ...options, groupId: `${this.#topic}-${clientName}` })
+    const found = new Map<string, ScoredTransactionJson>()
     try {
       const { topics } = await consumer.metadata({ topics: [this.#topic] })
       const topic = topics.get(this.#topic)
-      if (topic === undefined) return undefined
-      const partition = partitionOf(hash, topic.partitionsCount)
-      let found: ScoredTransactionJson | undefined
-      for await (const message of this.#messagesIn(consumer, { ...topic, partition }))
-        for (const scored of decodeScores(message, hash)) if (!hidesAlert(scored, found)) found = scored
+      if (topic === undefined) return found
+      consumer.topics.track(this.#topic)
+      for (const [partition, some] of Map.groupBy(hashes, (hash) => partitionOf(hash, topic.partitionsCount))) {
+        const place = { consumer, topicId: topic.id, partition, leader: topic.partitions[partition]?.leader ?? 0 }
+        for (const [hash, scored] of await this.#search(place, some)) found.set(hash, scored)
+      }
       return found
     } catch (error) {
       // The topic is created with the first scores.
-      if (isRejectedWith(error, 'UNKNOWN_TOPIC_OR_PARTITION')) return undefined
+      if (isUnknownTopic(error)) return found
       throw brokerAway(source, this.#topic, error)
     } finally {
       await consumer.close(true).catch(mayFail())
     }
   }
 
-  /** Yields the messages of a partition, in order. */
-  async *#messagesIn(
-    consumer: Consumer,
-    topic: { readonly id: string; readonly partition: number; readonly partitions: readonly { leader: number }[] },
-  ): AsyncGenerator<Buffer> {
-    const { id, partition, partitions } = topic
+  /** Reads a partition backwards in growing steps, until no earlier message can change what was found. */
+  async #search(place: Place, hashes: readonly string[]): Promise<FoundScores> {
+    const { consumer, partition } = place
     const ofPartition = { topics: [this.#topic], partitions: { [this.#topic]: [partition] } }
     const offsetAt = async (timestamp: bigint) =>
       (await consumer.listOffsets({ ...ofPartition, timestamp })).get(this.#topic)?.[partition] ?? 0n
-    const end = await offsetAt(ListOffsetTimestamps.LATEST)
-    let next = await offsetAt(ListOffsetTimestamps.EARLIEST)
-    const wanted = { partition, currentLeaderEpoch: -1, lastFetchedEpoch: -1, partitionMaxBytes: fetchBytes }
-    consumer.topics.track(this.#topic)
-    while (next < end) {
-      const { responses } = await consumer.fetch({
-        node: partitions[partition]?.leader ?? 0,
-        maxBytes: fetchBytes,
-        topics: [{ topicId: id, partitions: [{ ...wanted, fetchOffset: next }] }],
-      })
-      const batches = responses.flatMap((response) => response.partitions).flatMap(({ records }) => records ?? [])
-      for (const { firstOffset, records, lastOffsetDelta } of batches) {
-        for (const { offsetDelta, value } of records)
-          if (value !== null && firstOffset + BigInt(offsetDelta) >= next) yield value
-        next = firstOffset + BigInt(lastOffsetDelta) + 1n
+    let end = await offsetAt(ListOffsetTimestamps.LATEST)
+    const earliest = await offsetAt(ListOffsetTimestamps.EARLIEST)
+    const wanted = new Set(hashes)
+    const found = new Map<string, ScoredTransactionJson>()
+    for (let step = firstStepMessages; end > earliest && wanted.size > 0; step *= 2n) {
+      const start = end - earliest > step ? end - step : earliest
+      const inStep: ScoredTransactionJson[] = []
+      let reachedMs: number | undefined
+      for await (const message of messagesIn(place, start, end)) {
+        reachedMs ??= decodeScores(message)[0]?.scoredAtMs
+        inStep.push(...decodeScores(message, wanted))
       }
+      for (const scored of inStep.reverse()) {
+        const later = found.get(scored.hash)
+        if (later === undefined || hidesAlert(later, scored)) found.set(scored.hash, scored)
+      }
+      for (const [hash, scored] of found) if (!mayHideAlertBefore(scored, reachedMs ?? Infinity)) wanted.delete(hash)
+      end = start
     }
+    return found
   }
 
   async #openWriter() {
@@ -171,10 +180,52 @@ export class ScoreTopic implements ScoreLog, AsyncDisposable {
   }
 }
 
+/** A partition of the topic, and the client that reads it. */
+interface Place {
+  readonly consumer: Consumer
+  readonly topicId: string
+  readonly partition: number
+  readonly leader: number
+}
+
+/** Yields the messages from an offset up to `end`, which is excluded. */
+async function* messagesIn(
+  { consumer, topicId, partition, leader }: Place,
+  start: bigint,
+  end: bigint,
+): AsyncGenerator<Buffer> {
+  const wanted = { partition, currentLeaderEpoch: -1, lastFetchedEpoch: -1, partitionMaxBytes: fetchBytes }
+  let turnEndsMs = 0
+  for (let next = start; next < end; ) {
+    const { responses } = await consumer.fetch({
+      node: leader,
+      maxBytes: fetchBytes,
+      topics: [{ topicId, partitions: [{ ...wanted, fetchOffset: next }] }],
+    })
+    const batches = responses.flatMap((response) => response.partitions).flatMap(({ records }) => records ?? [])
+    for (const { firstOffset, records, lastOffsetDelta } of batches) {
+      for (const { offsetDelta, value } of records) {
+        const offset = firstOffset + BigInt(offsetDelta)
+        if (value !== null && offset >= next && offset < end) yield value
+      }
+      next = firstOffset + BigInt(lastOffsetDelta) + 1n
+      if (performance.now() < turnEndsMs) continue
+      await nextTurn()
+      turnEndsMs = performance.now() + turnMs
+    }
+  }
+}
+
 /** Returns whether a result is only the score of an alert, which scoring may store after the rules. */
-function hidesAlert(later: ScoredTransactionJson, earlier: ScoredTransactionJson | undefined): boolean {
-  const isSameBlock = earlier?.blockNumber === later.blockNumber && earlier.blockHash === later.blockHash
+function hidesAlert(later: ScoredTransactionJson, earlier: ScoredTransactionJson): boolean {
+  const isSameBlock = earlier.blockNumber === later.blockNumber && earlier.blockHash === later.blockHash
   return isSameBlock && earlier.detector !== undefined && later.detector === undefined
+}
+
+/** The rules store an alert after the time of its block, and are expected to be less than a day ahead of scoring. */
+function mayHideAlertBefore({ detector, timestamp, scoredAtMs }: ScoredTransactionJson, atMs: number): boolean {
+  const blockMs = Math.min(1_000 * Number(timestamp), scoredAtMs)
+  return detector === undefined && atMs > Math.max(blockMs, scoredAtMs - dayMs) - clockSkewMs
 }
 
 function partitionOf(hash: string, partitions: number): number {
@@ -207,12 +258,20 @@ export function encodeScores(scored: readonly ScoredTransaction[]): Buffer {
   return zstdCompressSync(JSON.stringify(message), compression)
 }
 
-/** Returns the transactions of a message; only those with this hash if one is given. */
-export function decodeScores(message: Buffer, hash?: string): readonly ScoredTransactionJson[] {
+/** Returns the transactions of a message; only those with these hashes if some are given. */
+export function decodeScores(message: Buffer, hashes?: ReadonlySet<string>): readonly ScoredTransactionJson[] {
   const text = zstdDecompressSync(message).toString()
-  if (hash !== undefined && !text.includes(hash)) return []
-  const rows = text.startsWith('{"version":2') ? rowsOf(JSON.parse(text)) : parseLines(text)
-  return rows.filter((row) => hash === undefined || row.hash === hash).map((row) => scoredTransactionSchema.parse(row))
+  if (hashes !== undefined && !mentionsAny(text, hashes)) return []
+  const isWanted = (hash: unknown) => hashes === undefined || hashes.has(String(hash))
+  const rows = text.startsWith('{"version":2') ? rowsOf(JSON.parse(text), isWanted) : parseLines(text)
+  return rows.filter(({ hash }) => isWanted(hash)).map((row) => scoredTransactionSchema.parse(row))
+}
+
+/** Searches the column of hashes and the field of the other transactions, which is much faster than parsing a message. */
+function mentionsAny(text: string, hashes: ReadonlySet<string>): boolean {
+  for (const [, list, single] of text.matchAll(/"hash":(?:\[([^\]]*)\]|("[^"]*"))/g))
+    if ((list ?? single ?? '').split(',').some((quoted) => hashes.has(quoted.slice(1, -1)))) return true
+  return false
 }
 
 interface Row {
@@ -220,12 +279,13 @@ interface Row {
   readonly [name: string]: unknown
 }
 
-function rowsOf({ columns, others }: ScoreMessage): readonly Row[] {
+function rowsOf({ columns, others }: ScoreMessage, isWanted: (hash: unknown) => boolean): readonly Row[] {
   const all = Object.entries(columns)
-  const ordinary = columns.hash.map((_, row): Row => {
+  const ordinary = columns.hash.flatMap((hash, row): Row[] => {
+    if (!isWanted(hash)) return []
     const values = Object.fromEntries(all.map(([name, column]) => [name, column[row]]))
     // In a column, a missing value is `null`.
-    return { ...values, beneficiary: values['beneficiary'] ?? undefined, severity: null, contributions: [] }
+    return [{ ...values, beneficiary: values['beneficiary'] ?? undefined, severity: null, contributions: [] }]
   })
   return [...ordinary, ...others]
 }

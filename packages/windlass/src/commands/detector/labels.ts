@@ -3,6 +3,7 @@ import { mayFail } from '@windlass/errors/may-fail'
 import { type CommandContext, type CommandResult, done } from '../../command.ts'
 import { type DetectorFlags, explainOlder, withDetector } from '../../operate/call-detector.ts'
 import { tableLines } from '../../reporters/text-layout.ts'
+import { changingLabels } from './change-labels.ts'
 
 const path = '/api/v1/labels'
 const pageSize = 1_000
@@ -47,7 +48,7 @@ export function addLabel(
   return withDetector(flags, context, async (ask) => {
     const expiresAtMs = expires && Math.round(Date.now() + expires * dayMs)
     const body = { hash, label, note, author, expiresAtMs }
-    const added = await ask({ method: 'POST', path, body, answer: labelSchema }).catch(
+    const added = await changingLabels(ask)({ method: 'POST', path, body, answer: labelSchema }).catch(
       explainOlder('--author or --expires'),
     )
     // The label is stored, whether or not its effect can be read.
@@ -64,7 +65,7 @@ export function removeLabel(
 ): Promise<CommandResult> {
   return withDetector(flags, context, async (ask) => {
     const request = { method: 'DELETE', path: `${path}/${encodeURIComponent(hash)}`, answer: labelSchema } as const
-    const data = await ask(request).catch(explainOlder('how to remove labels'))
+    const data = await changingLabels(ask)(request).catch(explainOlder('how to remove labels'))
     return done(data, [`${hash} has no label any more`])
   })
 }
