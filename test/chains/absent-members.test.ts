@@ -1,8 +1,7 @@
-import { rmSync } from 'node:fs'
-import { join } from 'node:path'
 import { bytesToHex } from 'viem'
 import { expect, test } from 'vitest'
 import { cliqueGenesis, cliqueSigners } from '../../packages/chain/testing/clique-chain.ts'
+import { deleteFiles } from '../support/chains/consortium.ts'
 import { outcomeOf } from '../support/chains/other-chains.ts'
 import { Place } from '../support/harness/place.ts'
 
@@ -11,7 +10,8 @@ const up = ['up', '--detach', '--observe', '1']
 const signers = cliqueSigners(2)
 
 /** Describes a member of a chain with `count` signers, which has the key at `index` if that is one of them. */
-function writeMember(place: Place, { count, index, peer }: { count: number; index: number; peer?: Place }): void {
+function writeMember(place: Place, member: { count: number; index: number; peer?: Place; p2pHost?: string }): void {
+  const { count, index, peer, p2pHost } = member
   const { p2p, rpc, metrics } = place.ports
   const chosen = signers.slice(0, count)
   const genesis = cliqueGenesis({ signers: chosen, timestampSeconds: 0, config: { clique: { period: 1 } } })
@@ -20,12 +20,12 @@ function writeMember(place: Place, { count, index, peer }: { count: number; inde
   const node = {
     ...{ kind: 'chain', replicas: 1, observeBlocks: 1, ports: { p2p, rpc, ws: rpc + 1, metrics }, genesis },
     signers: key && { from: 'file', path: 'signers' },
+    p2pHost,
     peers: peer && [`/ip4/127.0.0.1/tcp/${peer.ports.p2p}`],
   }
   place.write('windlass.yaml', JSON.stringify({ name: 'member', components: { node } }))
 }
 
-const deleteData = (place: Place) => rmSync(join(place.home, 'data/node-0'), { recursive: true })
 const heightOf = (place: Place) => place.node(0).getBlockNumber({ cacheTime: 0 })
 const firstHash = async (place: Place) => (await place.node(0).getBlock({ blockNumber: 1n })).hash
 
@@ -42,7 +42,7 @@ test.concurrent('a signer whose data has vanished waits for its chain', async ({
   const original = await firstHash(first)
   await first.done(['down', '--yes'])
   await second.done(['down', '--yes'])
-  deleteData(first)
+  deleteFiles(first, '.')
   const start = first.start(up)
   await expect.poll(async () => (await first.run(['health'])).stdout, patiently).toContain('produces no block until')
   expect(await heightOf(first)).toBe(0n)
@@ -51,13 +51,45 @@ test.concurrent('a signer whose data has vanished waits for its chain', async ({
   expect(await firstHash(first)).toBe(original)
 })
 
+test.concurrent('a signer without peers whose port is open waits after its ledger is deleted, and giving up is counted', async ({
+  expect,
+}) => {
+  await using place = await Place.make()
+  writeMember(place, { count: 1, index: 0, p2pHost: '127.0.0.2' })
+  await place.done(up)
+  await place.done(['stop', 'node', '--yes', '--accept-quorum-loss'])
+  deleteFiles(place, 'ledger')
+  const start = place.start(['start', 'node'])
+  await expect.poll(async () => (await place.run(['health'])).stdout, patiently).toContain('produces no block until')
+  start.signal('SIGINT')
+  await start.ended
+  expect(await heightOf(place)).toBe(0n)
+  const { stdout, stderr } = await place.run(['resync', 'node', '--yes', '--accept-consensus-risk'])
+  expect(stderr + stdout).toMatch(/not verified: node-0 has lost \d+ confirmed block/)
+  expect(stdout).toContain('runs without some of its former blocks')
+  expect((await place.run(['status'])).stdout).toMatch(/has lost \d+ confirmed block/)
+})
+
+test.concurrent('a lone signer whose ledger lacks its log starts only with the consent to new data', async ({
+  expect,
+}) => {
+  await using place = await Place.make()
+  writeMember(place, { count: 1, index: 0 })
+  await place.done(up)
+  await place.done(['stop', 'node', '--yes', '--accept-quorum-loss'])
+  deleteFiles(place, 'ledger/*.log')
+  expect(await outcomeOf(place, ['start', 'node'])).toEqual([expect.any(Number), expect.stringMatching(/Its chain in \S+ has vanished/)])
+  expect(await outcomeOf(place, ['deploy'])).toEqual([1, expect.stringContaining('--accept-new-data')])
+  await place.done(['deploy', '--accept-new-data'])
+})
+
 test.concurrent('a lone node whose data was deleted begins a new chain', async () => {
   await using place = await Place.make()
   writeMember(place, { count: 1, index: 0 })
   await place.done(up)
   const original = await firstHash(place)
   await place.done(['down', '--yes'])
-  deleteData(place)
+  deleteFiles(place, '.')
   await place.done(up)
   expect(await firstHash(place)).not.toBe(original)
 })

@@ -2,7 +2,14 @@ import { isDeepStrictEqual } from 'node:util'
 import { generatedInputs, testSeed } from '@windlass/interfaces/testing/generated-inputs'
 import fc from 'fast-check'
 import { expect, onTestFailed, test } from 'vitest'
-import { type Forks, type Member, patiently, signers, startConsortium } from '../support/chains/consortium.ts'
+import {
+  deleteFiles,
+  type Forks,
+  type Member,
+  patiently,
+  signers,
+  startConsortium,
+} from '../support/chains/consortium.ts'
 
 /*
  * An operator makes random moves on a chain with one signer and one follower, with the real command and real nodes, and
@@ -10,7 +17,22 @@ import { type Forks, type Member, patiently, signers, startConsortium } from '..
  */
 
 const consent = '--accept-consensus-risk'
-const kinds = ['resync', 'stopped-resync', 'killed-resync', 'fork', 'transition', 'rollback', 'power-cut'] as const
+const kinds = [
+  'resync',
+  'stopped-resync',
+  'killed-resync',
+  'fork',
+  'transition',
+  'rollback',
+  'power-cut',
+  'lost-ledger',
+  'lost-file',
+] as const
+
+/** Each of these patterns takes the newest blocks from a data directory. */
+const ledgerFiles = ['ledger', 'ledger/*.log', 'ledger/{CURRENT,MANIFEST-*,*.ldb,*.log}', 'ledger/*', '.', '*']
+/** A node can do without these. */
+const otherFiles = ['ledger/reported-head', 'ledger/genesis-hash', 'ledger/LO{CK,G}', 'pool']
 
 const circumstances = fc.record({
   isPartnerAway: fc.boolean(),
@@ -19,6 +41,8 @@ const circumstances = fc.record({
   /** Whether a genesis is changed while the node is down. */
   isDown: fc.boolean(),
   depth: fc.integer({ min: 1, max: 4 }),
+  ledgerFile: fc.constantFrom(...ledgerFiles),
+  otherFile: fc.constantFrom(...otherFiles),
 })
 /** A round has every kind of move once. */
 const round = fc
@@ -85,6 +109,8 @@ class Operator {
     else if (move.kind === 'killed-resync') await this.#killResync()
     else if (move.kind === 'rollback') await this.#rollBack(move)
     else if (move.kind === 'power-cut') await this.#cutPower()
+    else if (move.kind === 'lost-ledger') await this.#deleteLedger(move)
+    else if (move.kind === 'lost-file') await this.#deleteOtherFile(move)
     else await this.#changeGenesis(move)
     await this.#signer.advances()
     await this.#expectNoLoss()
@@ -124,7 +150,7 @@ class Operator {
     if (lost.length === 0) return
     const result = text.slice(text.indexOf('not verified: '))
     expect(countedHeights(result)).toEqual(expect.arrayContaining([...lost]))
-    expect(result).toMatch(/(removed-\w+-to-\d+\.rlp|ledger\.replaced-\w+)/)
+    expect(result).toMatch(/(removed-\w+-to-\d+\.rlp|ledger\.replaced-\w+|vanished-\w+-to-\d+\.json)/)
   }
 
   async #setPartner(isAway: boolean): Promise<void> {
@@ -175,6 +201,30 @@ class Operator {
     expect(text).toContain('produces no block until a peer has supplied')
     if (insists && depth > 2) return this.#insist(text, 'resync', 'node', '--yes')
     await signer.done('resync', 'node', '--undo', '--yes')
+  }
+
+  /** Stops the signer, deletes files, and starts it again. Returns whether that has succeeded. */
+  async #startWithout(pattern: string, { isDown }: Move): Promise<boolean> {
+    const signer = this.#signer
+    await signer.done(...(isDown ? ['down', '--yes'] : ['stop', 'node', '--yes', '--accept-quorum-loss']))
+    deleteFiles(signer.place, pattern)
+    return (await signer.run(...(isDown ? ['up', '--detach'] : ['start', 'node']))).isDone
+  }
+
+  async #deleteLedger(move: Move): Promise<void> {
+    const signer = this.#signer
+    if (await this.#startWithout(move.ledgerFile, move)) return
+    // The partner may also be present, and lack the last block.
+    const { text } = await signer.run('health')
+    expect(text).toContain('produces no block until a peer has supplied')
+    await this.#insist(text, 'resync', 'node', '--yes')
+    expect((await signer.run('status')).text).toContain('they vanished with its ledger')
+    await signer.run('deploy')
+  }
+
+  async #deleteOtherFile(move: Move): Promise<void> {
+    await this.#startWithout(move.otherFile, move)
+    expect((await this.#signer.run('health')).text).not.toMatch(/produces no block until|has vanished/)
   }
 
   async #killResync(): Promise<void> {

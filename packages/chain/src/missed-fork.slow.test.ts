@@ -1,4 +1,4 @@
-import { mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { rewindConsentFile } from '@windlass/interfaces/rewind-consent'
 import { createLogger } from '@windlass/service/logger'
@@ -112,25 +112,43 @@ test('a longer chain that the node takes back does not count as that of its peer
   }
 })
 
-test('a start that is interrupted while it takes a chain back does not make that chain count as that of the peers', async () => {
+test('the record of a return has a version, and one of 0.7.0 still keeps the copy', async () => {
   const { dataDir, fill, start, consentTo, removedData } = await consortium()
   await consentTo(withFork)
   await fill('member', withFork, 4n)
   await consentTo(withoutFork)
-  {
-    await using ledger = await openNodeLedger({ dataDir, genesis: withoutFork, clock: Date.now })
-    const interruption = new AbortController()
-    ledger.onHead(() => interruption.abort(new Error('killed')))
-    const logger = createLogger({ name: 'test', level: 'error' })
-    const options = { dataDir, ledger, logger, clock: Date.now, genesisText: async () => undefined }
-    await expect(openRemovedData({ ...options, signal: interruption.signal })).rejects.toThrow('killed')
-    expect(ledger.head.header.number).toBe(4n)
-  }
+  await (await start('member', withoutFork))[Symbol.asyncDispose]()
+  const record = join(dataDir, `${await removedData()}.returned-to`)
+  expect(JSON.parse(await readFile(record, 'utf8'))).toEqual({ version: 1, height: 5 })
+  await writeFile(record, '5')
   await using member = await start('member', withoutFork)
   expect((await member.status()).details?.removals).toMatchObject([{ lostFrom: 4, to: 4, returnedTo: 5 }])
-  expect(await removedData()).toHaveLength(1)
-  expect(await readdir(dataDir)).not.toContain('rewound-to')
 })
+
+test.each([4n, 5n])(
+  'a start that is interrupted at block %s of a former chain does not make that count as the chain of the peers',
+  async (height) => {
+    const { dataDir, fill, start, consentTo, removedData } = await consortium()
+    await consentTo(withFork)
+    await fill('member', withFork, 4n)
+    await consentTo(withoutFork)
+    {
+      await using ledger = await openNodeLedger({ dataDir, genesis: withoutFork, clock: Date.now })
+      const interruption = new AbortController()
+      ledger.onHead(({ head }) => {
+        if (head.header.number === height) interruption.abort(new Error('killed'))
+      })
+      const logger = createLogger({ name: 'test', level: 'error' })
+      const options = { dataDir, ledger, logger, clock: Date.now, genesisText: async () => undefined }
+      await expect(openRemovedData({ ...options, signal: interruption.signal })).rejects.toThrow('killed')
+      expect(ledger.head.header.number).toBe(height)
+    }
+    await using member = await start('member', withoutFork)
+    expect((await member.status()).details?.removals).toMatchObject([{ lostFrom: 4, to: 4, returnedTo: 5 }])
+    expect(await removedData()).toHaveLength(1)
+    expect(await readdir(dataDir)).not.toContain('rewound-to')
+  },
+)
 
 test.each([
   ['is deleted once a peer has supplied a longer chain', (timestampSeconds + 60) * 1_000, 0],

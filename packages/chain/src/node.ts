@@ -169,7 +169,7 @@ export async function startNode(options: {
 
   const awaitsHead = () => awaited.height !== undefined
   const mining = opened.use(await startMining({ config, ledger, pool, network, awaitsHead, logger, clock }))
-  handover = { ledger, network, mining, awaited }
+  handover = { ledger, network, mining, awaited, giveUp: removedData.giveUp }
   const { maxLagBlocks } = config.readiness
   const hashes = () => mining.hashes
   readAtScrape({ metrics, ledger, pool, network, checkpoints, dataDir, clock, maxLagBlocks, hashes })
@@ -260,6 +260,7 @@ interface HandoverParts {
   readonly network: Network
   readonly mining: Mining
   readonly awaited: RemovedData['awaited']
+  readonly giveUp: RemovedData['giveUp']
 }
 
 /** A node that is not stopped within this time produces blocks again, so that a killed command halts no chain. */
@@ -283,7 +284,7 @@ function addHandoverRoutes({ app }: HttpServer, parts: () => HandoverParts | und
     return handover
   })
   route(handoverPaths.giveUp, async (node) => {
-    await node.awaited.giveUp()
+    await node.giveUp()
     return awaitPeerWithHead(node)
   })
 }

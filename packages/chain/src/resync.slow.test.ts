@@ -1,7 +1,13 @@
 import { mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { bytesToHex } from '@ethereumjs/util'
-import { awaitedHeightFile, handoverPaths, handoverSchema, vanishedHeadFile } from '@windlass/interfaces/block-removal'
+import {
+  awaitedHeightFile,
+  handoverPaths,
+  handoverSchema,
+  vanishedHeadFile,
+  vanishedHeadText,
+} from '@windlass/interfaces/block-removal'
 import { nodeDetailsHeader } from '@windlass/interfaces/node-status'
 import { expect, onTestFinished, test } from 'vitest'
 import { blockBy, cliqueGenesis, cliqueSigners } from '../testing/clique-chain.ts'
@@ -134,5 +140,26 @@ test('a vanished head is awaited only on its own chain, and until it is given up
   await using signer = await startAfterLoss({ genesisHash, height: 5 })
   expect(await signer.status()).toMatchObject({ height: 0, mining: false, details: { awaitedHeight: 5 } })
   await ask(signer, 'giveUp')
-  await signer.until(({ height }) => height > 0)
+  const { details } = await signer.until(({ height }) => height > 0)
+  expect(details?.removals).toMatchObject([{ lostFrom: 1, to: 5, hasVanished: true }])
+})
+
+test('vanished blocks that were given up are counted from the last one that a peer had, until their note is deleted', async () => {
+  const { startSigner, startPartner, ledger } = await consortium(3n)
+  const peers = (await startPartner()).network.addresses
+  await rm(ledger, { recursive: true })
+  await writeFile(join(ledger, '..', vanishedHeadFile), vanishedHeadText({ height: 5 }))
+  {
+    await using signer = await startSigner(peers)
+    await signer.until(({ height }) => height === 3)
+  }
+  await writeFile(join(ledger, awaitedHeightFile), '0')
+  for (const isLast of [false, true]) {
+    await using signer = await startSigner(peers)
+    const { removals = [] } = (await signer.until(({ height }) => height > 5)).details ?? {}
+    expect(removals).toMatchObject([{ lostFrom: 4, to: 5, hasVanished: true }])
+    if (!isLast) continue
+    await rm(join(ledger, '..', removals[0]?.copy ?? ''))
+    expect((await signer.status()).details?.removals).toBeUndefined()
+  }
 })

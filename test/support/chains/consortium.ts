@@ -1,3 +1,5 @@
+import { globSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
 import { bytesToHex } from 'viem'
 import { expect } from 'vitest'
 import { cliqueGenesis, cliqueSigners } from '../../../packages/chain/testing/clique-chain.ts'
@@ -8,6 +10,13 @@ export type Forks = Readonly<Record<string, unknown>>
 
 export const signers = cliqueSigners(1)
 export const patiently = { timeout: 120_000, interval: 500 }
+
+/** Deletes the files and folders that match a pattern in the data of the first node. */
+export function deleteFiles({ home }: Place, pattern: string): void {
+  const paths = globSync(join(home, 'data/node-0', pattern))
+  expect(paths, `nothing matches ${pattern}`).not.toEqual([])
+  for (const path of paths) rmSync(path, { recursive: true })
+}
 
 /** One stack of a Clique network, with one node. */
 export class Member {

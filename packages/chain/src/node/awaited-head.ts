@@ -1,4 +1,4 @@
-import { readFile, writeFile } from 'node:fs/promises'
+import { readFile, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { bigIntMax, bigIntMin, equalsBytes } from '@ethereumjs/util'
 import { deleteOwn } from '@windlass/data/own-files'
@@ -30,6 +30,9 @@ export interface AwaitedHeadOptions {
   readonly clock: () => number
 }
 
+/** The note about vanished blocks that the user has given up. It has the time of that, in base 36. */
+export const vanishedNoteName = /^vanished-(?<time>[0-9a-z]+)-to-(?<height>\d+)\.json$/
+
 interface FormerLedger {
   readonly path: string
   /** The last height that it has reported. */
@@ -52,11 +55,22 @@ export async function openAwaitedHead(options: AwaitedHeadOptions, formerLedgers
   const vanished = await vanishedHead(options.dataDir, genesisHash)
   let awaited = [...(await formerHeads(options, formerLedgers)), ...(vanished ? [vanished] : [])]
   let reachedAtMs: number | undefined
-  const giveUp = async (): Promise<void> => {
+  const vanishedPath = join(options.dataDir, vanishedHeadFile)
+  const endWait = async (): Promise<void> => {
     await writeFile(join(directory, awaitedHeightFile), '0', { flush: true })
-    deleteOwn(join(options.dataDir, vanishedHeadFile))
+    deleteOwn(vanishedPath)
     awaited = []
   }
+  const giveUp = async (): Promise<void> => {
+    if (vanished !== undefined && awaited.length > 0 && vanished.height > ledger.head.header.number) {
+      const name = `vanished-${Math.floor(options.clock()).toString(36)}-to-${vanished.height}.json`
+      // The user may have deleted the file.
+      await rename(vanishedPath, join(options.dataDir, name)).catch(mayFail())
+    }
+    await endWait()
+  }
+  // A resync has given the head up while the node was stopped.
+  if (vanished !== undefined && (await awaitedHeightIn(directory)) === 0n) await giveUp()
   return {
     /** The height of the block that the node waits for; `undefined` if it waits for none. */
     get height(): number | undefined {
@@ -70,6 +84,7 @@ export async function openAwaitedHead(options: AwaitedHeadOptions, formerLedgers
     get reachedAtMs(): number | undefined {
       return reachedAtMs
     },
+    /** Ends the wait. Vanished blocks have no copy, so a {@link vanishedNoteName | note} counts them. */
     giveUp,
     /** Must be called at the start, and after the head has changed. */
     async update(): Promise<void> {
@@ -82,19 +97,18 @@ export async function openAwaitedHead(options: AwaitedHeadOptions, formerLedgers
           : own.height >= former.height
       if (!awaited.every(isReached)) return
       reachedAtMs = options.clock()
-      await giveUp()
+      await endWait()
       logger.info({ height: Number(own.height) }, 'a peer has supplied the former head, or a better chain')
     },
   }
 }
 
-/** Reads the head that the node had on this chain before its data vanished, unless the user has given it up. */
+/** Reads the head that the node had on this chain before its ledger vanished. */
 async function vanishedHead(dataDir: string, genesisHash: string): Promise<FormerHead | undefined> {
   const path = join(dataDir, vanishedHeadFile)
   const head = chainHeadSchema.safeParse(jsonIn(await readFile(path, 'utf8').catch(mayFail({ fallback: '' })))).data
   if (head === undefined) return undefined
-  const isGivenUp = (await awaitedHeightIn(join(dataDir, ledgerDirectory))) === 0n
-  if (head.genesisHash === genesisHash && !isGivenUp) return { height: BigInt(head.height) }
+  if ((head.genesisHash ?? genesisHash) === genesisHash) return { height: BigInt(head.height) }
   deleteOwn(path)
   return undefined
 }

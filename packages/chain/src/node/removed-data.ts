@@ -6,13 +6,15 @@ import { deleteOwn } from '@windlass/data/own-files'
 import { describeError } from '@windlass/errors/describe-error'
 import { mayFail } from '@windlass/errors/may-fail'
 import type { Removal } from '@windlass/interfaces/block-removal'
+import { jsonIn } from '@windlass/interfaces/json-text'
+import { z } from 'zod'
 import { keccak256 } from '../crypto/keccak256.ts'
 import { headerOfSerialized } from '../ledger/encoding/block-encoding.ts'
 import type { Ledger, RemovedBlocks } from '../ledger/ledger.ts'
 import { reportedHeadIn } from '../ledger/reported-head.ts'
 import { WorkQueue } from '../ledger/work-queue.ts'
 import { firstHeight } from '../schemas/fork-changes.ts'
-import { type AwaitedHeadOptions, openAwaitedHead } from './awaited-head.ts'
+import { type AwaitedHeadOptions, openAwaitedHead, vanishedNoteName } from './awaited-head.ts'
 import { exportChainFile, importChainFile, readRlpFile } from './chain-file.ts'
 
 /** The blocks that a rewind or a resync has taken from a node. They stay in the data directory until the peers have replaced them. */
@@ -27,6 +29,8 @@ interface Copy {
   readonly returnedTo?: bigint | undefined
   /** A whole ledger has the hash of its head. */
   readonly hash?: Uint8Array
+  /** Of vanished blocks, there is only a note. */
+  readonly hasVanished?: true
 }
 
 /** A rewind leaves a chain file, and a resync the whole ledger. Both names have the time of the removal, in base 36. */
@@ -52,10 +56,18 @@ export type RemovedData = Awaited<ReturnType<typeof openRemovedData>>
  */
 export async function openRemovedData(options: RemovedDataOptions) {
   const { ledger, logger, clock } = options
-  const copies = await copiesWithReturns(options)
+  const copies = [...(await copiesWithReturns(options))]
   const kept = new Set(copies)
   const ledgers = copies.filter(({ hash }) => hash !== undefined)
   const awaited = await openAwaitedHead(options, ledgers)
+  const addNotes = async (): Promise<void> => {
+    for (const note of await vanishedNotesIn(options.dataDir)) {
+      if (copies.some(({ path }) => path === note.path)) continue
+      copies.push(note)
+      kept.add(note)
+    }
+  }
+  await addNotes()
   const queue = new WorkQueue()
   const update = async (): Promise<void> => {
     await awaited.update()
@@ -77,6 +89,7 @@ export async function openRemovedData(options: RemovedDataOptions) {
     from: Number(copy.from),
     to: Number(copy.height),
     copy: basename(copy.path),
+    hasVanished: copy.hasVanished,
     ageMs: clock() - copy.removedAtMs,
     waitEndedAgeMs:
       copy === ledgers.at(-1) && awaited.reachedAtMs !== undefined ? clock() - awaited.reachedAtMs : undefined,
@@ -89,13 +102,24 @@ export async function openRemovedData(options: RemovedDataOptions) {
   }
   return {
     awaited,
-    /** Describes the copies that the node had at its start, without those that the user has deleted. */
+    /** Ends the wait for a former head, whose blocks then count as lost. */
+    giveUp: (): Promise<void> => queue.run(() => awaited.giveUp().then(addNotes)),
+    /** Describes the copies and notes that the node has had since its start, without those that the user has deleted. */
     removals: (): Promise<Removal[]> => queue.run(describeAll),
     async [Symbol.asyncDispose](): Promise<void> {
       unsubscribe()
       await queue.close()
     },
   }
+}
+
+async function vanishedNotesIn(dataDir: string): Promise<readonly Copy[]> {
+  return (await readdir(dataDir)).toSorted().flatMap((name): readonly Copy[] => {
+    const { time, height } = vanishedNoteName.exec(name)?.groups ?? {}
+    if (time === undefined || height === undefined) return []
+    const removedAtMs = Number.parseInt(time, 36)
+    return [{ path: join(dataDir, name), removedAtMs, from: 1n, height: BigInt(height), hasVanished: true }]
+  })
 }
 
 /** This file keeps `returnedTo` for later starts. */
@@ -131,12 +155,19 @@ async function withReturn(copy: Copy, rewoundTo: bigint, head: bigint): Promise<
 
 /** Writes a height to a file if it can: a full disk must not keep the node from starting. */
 async function writeHeight(path: string, height: bigint): Promise<void> {
-  await writeFile(path, String(height), { flush: true }).catch(mayFail())
+  await writeFile(path, JSON.stringify({ version: 1, height: Number(height) }), { flush: true }).catch(mayFail())
 }
+
+/** Version 0.7.0 wrote the bare number. */
+const heightRecordSchema = z.union([
+  z.object({ version: z.literal(1), height: z.int().min(0) }).transform(({ height }) => height),
+  z.int().min(0),
+])
 
 async function readHeight(path: string): Promise<bigint | undefined> {
   const text = await readFile(path, 'utf8').catch(mayFail({ fallback: '' }))
-  return /^\d+$/.test(text) ? BigInt(text) : undefined
+  const height = heightRecordSchema.safeParse(jsonIn(text)).data
+  return height === undefined ? undefined : BigInt(height)
 }
 
 function deleteCopy(copy: Pick<Copy, 'path'>): void {
@@ -159,7 +190,7 @@ async function isReplaced(copy: Copy, ledger: Ledger): Promise<boolean> {
 }
 
 async function firstLostHeight(copy: Copy, ledger: Ledger): Promise<bigint> {
-  if (copy.hash === undefined) return copy.from
+  if (copy.hash === undefined && !copy.hasVanished) return copy.from
   return bigIntMin(bigIntMax(1n, await firstHeightSince(copy, ledger)), copy.height)
 }
 

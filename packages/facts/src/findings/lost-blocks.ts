@@ -7,15 +7,22 @@ export function lostBlockNotes(chains: readonly Pick<ObservedChain, 'facts'>[]):
   return chains
     .flatMap(({ facts }) => answeringNodes(facts))
     .filter((node) => !mayRegainBlocks(node))
-    .flatMap((node) => (node.status.details?.removals ?? []).flatMap((removal) => describeLoss(node, removal) ?? []))
-    .map((loss) => `${loss}. This note stays until you delete the copy.`)
+    .flatMap((node) =>
+      (node.status.details?.removals ?? []).flatMap((removal) => {
+        const loss = describeLoss(node, removal)
+        return loss
+          ? `${loss}. This note stays until you delete ${removal.hasVanished ? 'that file' : 'the copy'}.`
+          : []
+      }),
+    )
 }
 
 /** Says which blocks of a removal a node lacks; `undefined` if the network had a chain in their place. */
-export function describeLoss(node: AnsweringNode, { from, lostFrom, to, returnedTo, copy }: Removal) {
+export function describeLoss(node: AnsweringNode, { from, lostFrom, to, returnedTo, copy, hasVanished }: Removal) {
   if (lostFrom === undefined) return undefined
   const { name } = node
-  const [blocks, kept] = [blocksInWords(lostFrom, to), `the copy is ${copy} in its data directory`]
+  const blocks = blocksInWords(lostFrom, to)
+  const kept = `${hasVanished ? 'they vanished with its ledger, as recorded in' : 'the copy is'} ${copy} in its data directory`
   if (returnedTo !== undefined)
     return `${name} has taken ${formerBlocksInWords(from, returnedTo)} back, and in exchange has lost ${blocks} with their transactions; ${kept}`
   if (mayRegainBlocks(node)) return `${name} still lacks ${blocks}; ${kept}`

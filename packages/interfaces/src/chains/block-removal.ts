@@ -17,12 +17,18 @@ export const awaitedHeightFile = 'awaited-height'
 /** A file in a ledger with the hash of its genesis block. */
 export const genesisHashFile = 'genesis-hash'
 
-/** A file in a data directory that replaces a vanished one. It holds a {@link ChainHead}, which the node awaits from its peers. */
+/** A file in a data directory whose ledger is gone. It holds a {@link ChainHead}, which the node awaits from its peers. */
 export const vanishedHeadFile = 'vanished-head.json'
 
-export const chainHeadSchema = z.object({ genesisHash: z.string(), height: z.int().min(1) })
+/** A head without the hash of a genesis is one of the chain that the node is set up for. */
+export const chainHeadSchema = z.object({ genesisHash: z.string().optional(), height: z.int().min(1) })
 
 export type ChainHead = z.infer<typeof chainHeadSchema>
+
+/** The content of a {@link vanishedHeadFile}. */
+export function vanishedHeadText(head: ChainHead): string {
+  return JSON.stringify({ version: 1, ...head })
+}
 
 /** Routes on the metrics port that answer with a {@link Handover}. They take a POST from loopback with the header for details. */
 export const handoverPaths = {
@@ -48,12 +54,14 @@ export const handoverSchema = z.object({
 
 export type Handover = z.infer<typeof handoverSchema>
 
-/** Blocks that a new genesis, new rules or a resync have taken from a node. */
+/** Blocks that a new genesis, new rules or a resync have taken from a node, or that have vanished and were given up. */
 export const removalSchema = z.object({
   from: z.int(),
   to: z.int(),
   /** The name of their copy in the data directory. */
   copy: z.string(),
+  /** Whether they have vanished, so that `copy` is only a note. */
+  hasVanished: z.boolean().optional(),
   ageMs: z.number(),
   /** The time since a peer's chain has ended the wait for them, if that was after the start of the node. */
   waitEndedAgeMs: z.number().optional(),

@@ -12,6 +12,7 @@ import { readDesiredSet } from '../state/desired-set.ts'
 import { endPause } from '../state/pauses.ts'
 import { recordStop } from '../state/stops.ts'
 import { claimVolumes } from '../state/volumes.ts'
+import { releaseHead } from '../supervisor/guards/held-data.ts'
 import { type BackupContext, pauseReplica, resumeReplicas, setOf } from './backup-context.ts'
 import { dataMountsOf } from './compose-mounts.ts'
 import { dataPlaceOf, presentPlaceOf } from './data-place.ts'
@@ -89,6 +90,7 @@ export async function exchangeData(
     recordStop(home, replica.name)
     held.push(replica.name)
   }
+  for (const { replica, isTaken, path, to } of moves) if (isTaken && path !== to) releaseHead(home, replica.name)
   // The directories that the replicas give up make room for the others.
   for (const one of moves.toSorted((a, b) => Number(a.isTaken) - Number(b.isTaken))) move(one)
   for (const { launch } of replicas) if (launch.container) recordContainer(launch.dataDirectory, launch.container)

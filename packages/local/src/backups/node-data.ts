@@ -3,6 +3,7 @@ import type { DataResult, NodeDataTask } from '@windlass/data/data-task'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { NodeDataRequest } from '@windlass/target/volumes'
 import type { Home } from '../files/home.ts'
+import { releaseHead } from '../supervisor/guards/held-data.ts'
 import { setOf } from './backup-context.ts'
 import { type DataMount, dataMountsOf, lacksVolume } from './compose-mounts.ts'
 import { presentPlaceOf } from './data-place.ts'
@@ -17,6 +18,7 @@ export async function workOnData(
   const compose = setOf(request).set.replicas.find((replica) => replica.name === name)?.compose
   if (compose === undefined) {
     const place = presentPlaceOf(join(home.data, name))
+    if (place && task.kind === 'reset') releaseHead(home, name)
     return place && dataTool({ ...task, directory: place.directory }, { ...request, ...place })
   }
   if (lacksVolume(home, { name, compose })) return undefined

@@ -70,7 +70,8 @@ function derivedSet(
   return { id, component, digest, body }
 }
 
-function configOf({ environment }: Launch): Readonly<Record<string, unknown>> {
+/** Reads the `config` with which a replica was applied. */
+export function configOf({ environment }: Launch): Readonly<Record<string, unknown>> {
   const path = environment[configFileVariable]
   if (path === undefined) return {}
   return configFile.read(path) ?? {}

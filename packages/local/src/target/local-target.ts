@@ -308,7 +308,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
       recordApplied(home, resource)
       const { applied, secrets } = replicasToApply({ ...revisionContext, ...launch, probing, maxLogBytes })
       for (const replica of applied) overrideCompletion(home, replica, { resource, ...completion })
-      await acceptLossesOfApplied(home, id, applied)
+      await acceptLossesOfApplied(home, resource, applied)
       if (completion.acceptsNewData) await allowEmptyStart(home, id)
       await wantProject(home, resource, applied, prepared?.projects.takeover)
       const change = { home, resource, set, secrets, applied, replicas, stopped, inherited: variables }

@@ -4,14 +4,16 @@ import type { Mount } from '@windlass/interfaces/container-settings'
 import { jsonIn } from '@windlass/interfaces/json-text'
 import { variableOfKey } from '@windlass/interfaces/process-environment'
 import type { Observation } from '@windlass/target/observation'
+import type { ProcessSet } from '@windlass/target/process-set'
 import type { LostSetup, RepeatedSetup } from '@windlass/target/release-queries'
 import type { Resource } from '@windlass/target/resource'
 import type { Home } from '../files/home.ts'
 import { isRunning } from '../processes/process-identity.ts'
 import { vanishedHolders } from '../releases/file-holders.ts'
 import { findLeftFiles } from '../releases/left-files.ts'
+import { configOf } from '../state/applied-sets.ts'
 import { recordLostData } from '../state/backup-times.ts'
-import { type DesiredReplica, type Launch, readDesiredSet } from '../state/desired-set.ts'
+import { type DesiredReplica, readDesiredSet } from '../state/desired-set.ts'
 import { finishedJobsNeeding, forgetJobsNeeding } from '../state/finished-jobs.ts'
 import { leaveOutputsToRelease, readOutputsSince } from '../state/job-outputs.ts'
 import { readRepeatedLosses, readSetupLosses, type SetupLoss } from '../state/lost-setups.ts'
@@ -21,8 +23,8 @@ import { readSetStatus } from '../state/set-status.ts'
 import { isStopped } from '../state/stops.ts'
 import { awaitVanishedHead, chainHeadIn } from '../supervisor/guards/chain-head.ts'
 import {
-  acceptLostData,
   findLostData,
+  forgetHeldData,
   isMounted,
   unmountedDisks,
   vanishedHeadOf,
@@ -92,30 +94,51 @@ function isLasting({ unmounted }: SetupLoss): boolean {
   return unmounted.length === 0 || !unmounted.every(isMounted)
 }
 
+interface ReplicaSet {
+  readonly id: string
+  readonly replicas: readonly DesiredReplica[]
+  /** The `config` of a set that is being applied, which has no file yet. */
+  readonly config?: ProcessSet['config'] | undefined
+}
+
 /** Lets the `starting` ones of the replicas of a set go without the data that they have lost, because the safety rules have let a release pass. */
-export async function acceptLosses(
-  home: Home,
-  { id, replicas }: { readonly id: string; readonly replicas: readonly DesiredReplica[] },
-  starting = replicas,
-): Promise<void> {
+export async function acceptLosses(home: Home, set: ReplicaSet, starting = set.replicas): Promise<void> {
+  const { id, replicas } = set
   const unstopped = starting.filter(({ name }) => !isStopped(home, name))
   const owners = replicas.map(({ name, launch: { container } }) =>
     ownerOf(name, container?.compose?.mounts ?? container?.mounts),
   )
   if (unstopped.length > 0) await recordTotalLoss(home, id, owners)
-  for (const { name, care, launch } of unstopped) {
-    const head = vanishedHeadOf(home, name, launch.dataDirectory)
-    if (care.isBackedUp && (await findLostData(home, name)).length > 0) recordLostData(home, name)
-    await acceptLostData(home, name)
-    if (head && mayChainSurvive(launch, replicas)) awaitVanishedHead(launch.dataDirectory, head)
+  for (const replica of unstopped) await acceptLoss(home, set, replica)
+}
+
+/** Lets the `starting` ones of Windlass's own nodes go without a vanished ledger, if they will wait for a peer to supply it. */
+export async function acceptLostLedgers(home: Home, set: ReplicaSet, starting: readonly DesiredReplica[]) {
+  for (const replica of starting) {
+    const { name, launch } = replica
+    const isLost = vanishedHeadOf(home, name, launch.dataDirectory) && unmountedDisks(home, name).length === 0
+    if (isLost && mayChainSurvive(replica, set)) await acceptLoss(home, set, replica)
   }
 }
 
+async function acceptLoss(home: Home, set: ReplicaSet, replica: DesiredReplica): Promise<void> {
+  const { name, care, launch } = replica
+  if ((await findLostData(home, name)).length === 0) return
+  if (care.isBackedUp) recordLostData(home, name)
+  const head = vanishedHeadOf(home, name, launch.dataDirectory)
+  // The record goes last, so that the head is known wherever this is interrupted.
+  if (head && mayChainSurvive(replica, set)) awaitVanishedHead(launch.dataDirectory, head)
+  forgetHeldData(home, name)
+}
+
 /** Whether a sibling or a peer outside the stack may have the chain of Windlass's own node. Otherwise it begins a new one. */
-function mayChainSurvive({ environment }: Launch, replicas: readonly DesiredReplica[]): boolean {
-  const peers = jsonIn(environment[variableOfKey('bootstrapPeers')] ?? '')
+function mayChainSurvive({ launch }: DesiredReplica, { replicas, config = configOf(launch) }: ReplicaSet): boolean {
+  const peers = jsonIn(launch.environment[variableOfKey('bootstrapPeers')] ?? '')
   const hasOutsidePeers = Array.isArray(peers) && peers.length > replicas.length - 1
-  return hasOutsidePeers || replicas.some(({ launch }) => chainHeadIn(launch.dataDirectory) !== undefined)
+  const mayBeDialled = (launch.environment[variableOfKey('p2pHost')] ?? config['p2pHost']) !== undefined
+  return (
+    hasOutsidePeers || mayBeDialled || replicas.some(({ launch }) => chainHeadIn(launch.dataDirectory) !== undefined)
+  )
 }
 
 /**
@@ -124,12 +147,13 @@ function mayChainSurvive({ environment }: Launch, replicas: readonly DesiredRepl
  */
 export async function acceptLossesOfApplied(
   home: Home,
-  id: string,
+  resource: Resource,
   replicas: readonly DesiredReplica[],
 ): Promise<void> {
+  const { id } = resource
   const isUnmounted = replicas.some(({ name }) => unmountedDisks(home, name).length > 0)
   const hasDirectory = replicas.some(({ launch }) => existsSync(launch.dataDirectory))
-  await acceptLosses(home, { id, replicas })
+  await acceptLosses(home, { id, replicas, config: processSetOf(resource).config })
   if (isUnmounted) {
     // A job runs again without its own data directory, which may be on the same disk.
     const directories = finishedJobsNeeding(home, id).map(({ replica }) => join(home.data, replica))

@@ -16,6 +16,7 @@ import { swapOrdinal } from '../state/side-by-side.ts'
 import { forgetStop, isStopped, isStoppedForKey, recordStop } from '../state/stops.ts'
 import { wantReplaced } from '../state/want.ts'
 import { adoptProcess, drainReplica } from '../supervisor/run-process.ts'
+import { acceptLostLedgers } from './lost-data.ts'
 
 type Context = Pick<BackupContext, 'home' | 'until'>
 
@@ -65,6 +66,8 @@ export async function startReplicas(
   await wantTakeover(context.home, choice.id, takeover)
   // Rolling updates skip stopped replicas. They get the applied revision first, so that an older one never starts.
   await restart(context, choice, replicas)
+  const set = readDesiredSet(context.home, choice.id)
+  if (set) await acceptLostLedgers(context.home, set, replicas)
   for (const replica of replicas) forgetDoppelganger(replica)
   for (const { name } of replicas) forgetStop(context.home, name)
 }

@@ -9,7 +9,7 @@ import type { Home } from '../../files/home.ts'
 import { containerOf, madeVolumeOf, sharedDirectoryOf } from '../../state/container-records.ts'
 import { type DesiredReplica, type Launch, readDesiredSets } from '../../state/desired-set.ts'
 import type { RunnerContext, StartObstacle } from '../runner-context.ts'
-import { type DataPlaces, findLostData, recordHeldData } from './held-data.ts'
+import { type DataPlaces, findLostData, recordHeldData, vanishedHeadOf } from './held-data.ts'
 import { rememberVote, whyVoteIsLost } from './last-votes.ts'
 import { recordTotalLoss } from './total-loss.ts'
 
@@ -54,12 +54,13 @@ export async function findMissingData(home: Home, replica: DesiredReplica): Prom
     )
   // The data directory of a replica with backups has a refusal of its own, which ends when it exists again.
   const vanished = await lostDataOf(home, replica)
-  const lost = vanished.filter((place) => !care.isBackedUp || place !== launch.dataDirectory)
+  const hasLostChain = vanishedHeadOf(home, replica.name, launch.dataDirectory) !== undefined
+  const lost = vanished.filter((place) => hasLostChain || !care.isBackedUp || place !== launch.dataDirectory)
   if (lost.length === 0 && vanished.length > 0) await recordEmptyStart(home, replica)
   if (lost.length === 0) return undefined
   const remedy =
     'It starts once the disk is mounted or the data is back; `windlass deploy --accept-new-data` starts it empty.'
-  return obstacle('DataLost', `Its data in ${lost.join(', ')} has vanished. ${remedy}`)
+  return obstacle('DataLost', `Its ${hasLostChain ? 'chain' : 'data'} in ${lost.join(', ')} has vanished. ${remedy}`)
 }
 
 async function recordEmptyStart(home: Home, { name }: DesiredReplica): Promise<void> {

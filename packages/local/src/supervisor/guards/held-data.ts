@@ -1,4 +1,4 @@
-import { opendirSync, realpathSync, statSync } from 'node:fs'
+import { existsSync, opendirSync, realpathSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
 import { type ChainHead, chainHeadSchema } from '@windlass/interfaces/block-removal'
@@ -8,7 +8,7 @@ import type { Home } from '../../files/home.ts'
 import { firstVersionSchema } from '../../files/json-document.ts'
 import { defineFile } from '../../files/record-file.ts'
 import { askRuntimeLater, containerRuntimeSchema } from '../../processes/container-runtime.ts'
-import { chainHeadIn } from './chain-head.ts'
+import { awaitVanishedHead, highestHeadIn, lacksChain } from './chain-head.ts'
 
 /*
  * Where each replica had data when it last ran. Programs and engines create a missing directory or volume without a word, so
@@ -58,8 +58,10 @@ export function recordHeldData(home: Home, replica: string, { paths, volumes, ru
     const known = before.directories.find((directory) => directory.path === path)
     const present = directoryAt(path)
     // A program may empty its directory. One that was deleted or unmounted under it stays on record.
-    if (known && present?.identity !== known.identity && hasVanished(known)) return [known]
-    return present && hasEntries(path) ? [{ ...present, head: chainHeadIn(path) }] : []
+    const isSame = present?.identity === known?.identity
+    if (known && (isSame ? hasLostLedger(known) : hasVanished(known))) return [known]
+    const head = highestHeadIn(path) ?? (isSame ? known?.head : undefined)
+    return present && hasEntries(path) ? [{ ...present, head }] : []
   })
   const held: Held = { version: 1, directories, volumes, runtime }
   if (JSON.stringify(held) !== JSON.stringify(before)) heldFile.write(recordOf(home, replica), held)
@@ -76,9 +78,22 @@ export async function findLostData(home: Home, replica: string): Promise<string[
   ]
 }
 
-/** The head that Windlass's own node had in a directory that has vanished. */
+/** The head that Windlass's own node had in a directory that has vanished, or whose ledger has. */
 export function vanishedHeadOf(home: Home, replica: string, path: string): ChainHead | undefined {
   return readHeld(home, replica).directories.find((one) => one.path === path && hasVanished(one))?.head
+}
+
+/**
+ * Forgets the head of Windlass's own node, before a command takes its ledger away on purpose. If that ledger has vanished, its
+ * directory gets the head, so that a node still awaits it there.
+ */
+export function releaseHead(home: Home, replica: string): void {
+  const held = readHeld(home, replica)
+  const known = held.directories.find(({ head }) => head !== undefined)
+  if (known?.head === undefined) return
+  if (hasLostLedger(known) && existsSync(known.path)) awaitVanishedHead(known.path, known.head)
+  const directories = held.directories.map((directory) => ({ ...directory, head: undefined }))
+  heldFile.write(recordOf(home, replica), { ...held, directories })
 }
 
 /** The mount points of the disks that held data of a replica and are not mounted now. */
@@ -91,18 +106,20 @@ export function isMounted(mountPoint: string): boolean {
 }
 
 /** Lets the next start of a replica go without what has vanished. */
-export async function acceptLostData(home: Home, replica: string): Promise<void> {
-  if ((await findLostData(home, replica)).length > 0) forgetHeldData(home, replica)
-}
-
 export function forgetHeldData(home: Home, replica: string): void {
   deleteOwn(recordOf(home, replica))
 }
 
 /** Below the mount point of a missing disk there may be other files, from an earlier start without that disk. */
-function hasVanished({ path, mountPoint }: HeldDirectory): boolean {
+function hasVanished(known: HeldDirectory): boolean {
+  const { path, mountPoint } = known
   const present = directoryAt(path)
-  return present === undefined || !hasEntries(path) || upFrom(mountPoint).slice(1).includes(present.mountPoint)
+  if (present === undefined || !hasEntries(path) || hasLostLedger(known)) return true
+  return upFrom(mountPoint).slice(1).includes(present.mountPoint)
+}
+
+function hasLostLedger({ path, head }: HeldDirectory): boolean {
+  return head !== undefined && lacksChain(path)
 }
 
 function directoryAt(path: string): HeldDirectory | undefined {

@@ -64,7 +64,9 @@ export async function describeReturn(
 ): Promise<string | undefined> {
   const copies = answeringNodes(facts).flatMap(({ name, status }) =>
     (status.details?.removals ?? [])
-      .filter((removal) => removal.lostFrom === from && !removal.copy.startsWith(ledgerDirectory))
+      .filter(
+        ({ lostFrom, copy, hasVanished }) => lostFrom === from && !hasVanished && !copy.startsWith(ledgerDirectory),
+      )
       .map((removal) => ({ name, ...removal })),
   )
   if (copies.length === 0) return undefined

@@ -38,7 +38,8 @@ export async function resyncClient(options: ResyncFlags, context: CommandContext
   const how = resetIn(result.plan)?.how
   const subject = client ? `the ${client} client of ${node}` : node
   // Windlass's own node deletes its old chain once it has synced. The verdict says so, or what it lacks.
-  const hasSynced = !client && !isUndo && result.state === 'done' && result.plan.operations.length > 1
+  const hasRunNode = result.plan.operations.some(({ kind }) => kind !== 'reset-directory')
+  const hasSynced = !client && !isUndo && result.state === 'done' && hasRunNode
   const lacksBlocks = hasSynced && result.verdict.unverified.some(({ kind }) => kind === 'lost-blocks')
   const canUndo = how === 'keep' && (!hasSynced || lacksBlocks)
   const undo = commandWords(options, undefined, context).windlass(
