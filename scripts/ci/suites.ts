@@ -273,11 +273,11 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'confirmed-blocks',
-    minutes: 8,
+    minutes: 13,
     waits: true,
     sources: ['packages/chain/src/{ledger,node}', 'packages/rollout/src/**/{resync-*,genesis-rule,passed-forks}*'],
     project: 'chains',
-    tests: ['test/chains/confirmed-blocks'],
+    tests: ['test/chains/confirmed-blocks', 'test/chains/grown-chain'],
   },
   {
     name: 'ethereum-validator',

@@ -78,7 +78,10 @@ test.concurrent('a lone signer whose ledger lacks its log starts only with the c
   await place.done(up)
   await place.done(['stop', 'node', '--yes', '--accept-quorum-loss'])
   deleteFiles(place, 'ledger/*.log')
-  expect(await outcomeOf(place, ['start', 'node'])).toEqual([expect.any(Number), expect.stringMatching(/Its chain in \S+ has vanished/)])
+  expect(await outcomeOf(place, ['start', 'node'])).toEqual([
+    expect.any(Number),
+    expect.stringMatching(/Its chain in \S+ has vanished/),
+  ])
   expect(await outcomeOf(place, ['deploy'])).toEqual([1, expect.stringContaining('--accept-new-data')])
   await place.done(['deploy', '--accept-new-data'])
 })

@@ -51,6 +51,12 @@ export function simulatedVolumes(world: SimulatedWorld, step: Step, drillLock: L
         storage.volumes.set(restored, source.kind === 'sibling' ? storage.rowsOf(source.claim) : [])
         return { restored, replaced: storage.claims.get(`data-${replica}`) }
       }),
+    fillEmpty: ({ replica, claim, signal }) =>
+      step('fill', signal, () => {
+        const restored = storage.volumeOf(claim)
+        storage.volumes.set(restored, [])
+        return { restored, replaced: storage.claims.get(`data-${replica}`) }
+      }),
     isDeleted: ({ volume, signal }) => step('isDeleted', signal, () => !storage.volumes.has(volume)),
     discard: ({ claim, signal }) =>
       step('discard', signal, () => {

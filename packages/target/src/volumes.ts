@@ -177,6 +177,16 @@ export interface NodeDataRequest extends VolumeRequest {
   readonly toolImage?: string | undefined
 }
 
+export interface DataTaskRequest extends NodeDataRequest {
+  readonly task: NodeDataTask
+  /** The task runs on this claim, which a restore has made for the node, and not on its present data. */
+  readonly claim?: string | undefined
+}
+
+export interface EmptyRequest extends DataTaskRequest, Pick<SourceRequest, 'files'> {
+  readonly claim: string
+}
+
 export interface SourceRequest extends NodeDataRequest {
   /** The name of the new claim. */
   readonly claim: string
@@ -195,6 +205,13 @@ export interface ExchangeRequest extends VolumeRequest, Pick<SourceRequest, 'too
   readonly restarted: readonly string[]
   /** The files that each replica takes along, once it has ended. */
   readonly carried?: Carried | undefined
+  /** These claims get an empty volume, and their replicas take these files along instead. */
+  readonly emptied?: { readonly claims: readonly string[]; readonly carried: Carried } | undefined
+}
+
+/** The files that the replica with this claim takes along in an exchange. */
+export function carriedBy(claim: string, { carried, emptied }: ExchangeRequest): Carried | undefined {
+  return emptied?.claims.includes(claim) ? emptied.carried : carried
 }
 
 /** `Restored` is the target in which the restored replica runs. */
@@ -257,8 +274,10 @@ export interface VolumeOperations<Restored> {
   exportDump?(request: ExportRequest): Promise<void>
   /** Fills a volume with the data of a sibling or of an archive. It starts over each time. */
   fillFrom(request: SourceRequest): Promise<FetchedVolume>
+  /** Creates the claim `claim` with an empty volume, and runs a task on it. */
+  fillEmpty(request: EmptyRequest): Promise<FilledVolume>
   /** Runs a task of the data tool on the data of a node. Returns `undefined` if it has none, or none that can be read now. */
-  workOnData?(request: NodeDataRequest & { readonly task: NodeDataTask }): Promise<DataResult | undefined>
+  workOnData?(request: DataTaskRequest): Promise<DataResult | undefined>
   /** Whether the storage can take a snapshot of a claim. If a target omits this, it cannot. */
   canSnapshot?(request: { readonly claim: string; readonly signal: AbortSignal }): Promise<boolean>
   /** On one machine: the directories of a volume that `fill` has named. */

@@ -14,6 +14,7 @@ import { decodeBlock, headerOfSerialized } from '../ledger/encoding/block-encodi
 import { decodeReceipts, encodeReceiptsForRoot } from '../ledger/encoding/receipt-encoding.ts'
 import { checkBody } from '../ledger/execution-rules.ts'
 import { openLedger, openStoredChain, type StoredChain } from '../ledger/open-ledger.ts'
+import { openReportedHead } from '../ledger/reported-head.ts'
 import { codeKey } from '../ledger/state/code-key.ts'
 import { HashSet } from '../ledger/state/hash-set.ts'
 import { snapshotFormat } from '../ledger/state/snapshot-writer.ts'
@@ -66,6 +67,8 @@ export async function restoreSnapshot(options: {
       for (const warning of stored.genesisWarnings) options.onWarning?.(warning)
       const head = await readBlocks({ ...definition, stored, items, signal })
       await readState({ stored, items, head, signal })
+      await using reportedHead = await openReportedHead(partial)
+      await reportedHead.write(head)
     }
     await rename(partial, directory)
     return { height: Number(definition.height), hash: bytesToHex(definition.hash) }

@@ -1,8 +1,8 @@
-import type { DataResult, NodeDataTask } from '@windlass/data/data-task'
+import type { DataResult } from '@windlass/data/data-task'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { Rendered } from '@windlass/target/resource'
 import type { LeaseLock, Target, Volumes } from '@windlass/target/target'
-import type { NodeDataRequest } from '@windlass/target/volumes'
+import type { DataTaskRequest } from '@windlass/target/volumes'
 import { holdArguments, type VolumeRequest } from '@windlass/target/volumes'
 import { secretWrittenAtMs } from '../access/changed-secrets.ts'
 import { patchObject, readObject } from '../api/live/collection.ts'
@@ -27,7 +27,7 @@ import { snapshotClassOf } from './donor-snapshot.ts'
 import { endDrill, publishDrill, startDrill } from './drill.ts'
 import { checkExchange, exchangeVolumes, refuseOtherPods } from './exchange-volumes.ts'
 import { deleteTransfer, fillFromSource } from './fill-from-source.ts'
-import { discardVolume, fillVolume } from './fill-volume.ts'
+import { discardVolume, fillEmpty, fillVolume } from './fill-volume.ts'
 import { findEmptyStarts, holdSnapshots, listBackups } from './find-backups.ts'
 import { runAlone } from './run-alone.ts'
 import { runPod } from './run-pod.ts'
@@ -80,6 +80,10 @@ export function clusterVolumes(options: {
     async fillFrom(request) {
       await using _ = await makeRoomForTransfer(scope, { ...request, apply })
       return await fillFromSource(scope, request)
+    },
+    async fillEmpty(request) {
+      await using _ = await makeRoomForTransfer(scope, { ...request, apply })
+      return await fillEmpty(scope, request)
     },
     async workOnData(request) {
       await using _ = await makeRoomForTransfer(scope, { ...request, apply })
@@ -145,22 +149,19 @@ async function takeBackup(
 }
 
 /** Runs a task on the volume of a node. Returns `undefined` if it has none, or if no second pod may mount it. */
-async function workOnData(
-  scope: NamespaceScope,
-  request: NodeDataRequest & { readonly task: NodeDataTask },
-): Promise<DataResult | undefined> {
-  const { replica, task, signal } = request
+async function workOnData(scope: NamespaceScope, request: DataTaskRequest): Promise<DataResult | undefined> {
+  const { replica, claim, task, signal } = request
   const like = dataSetOf(request)
-  const present = `${like.volume}-${replica}`
+  const present = claim ?? `${like.volume}-${replica}`
   const pod = await readObject<LivePod>({ ...scope, path: `${podsPath(scope)}/${replica}`, signal })
-  const machine = pod && !isStoppedPod(pod) ? pod.spec?.nodeName : undefined
+  const machine = pod && claim === undefined && !isStoppedPod(pod) ? pod.spec?.nodeName : undefined
   const isExclusive = machine !== undefined && like.claim.spec?.accessModes?.includes('ReadWriteOncePod')
   if (isExclusive || (await volumeOfClaim(scope, present, signal)) === undefined) return undefined
   // A volume is attached to one machine at a time.
   const onMachine = { matchFields: [{ key: 'metadata.name', operator: 'In' as const, values: [machine ?? ''] }] }
   return runTool(scope, {
     ...request,
-    name: `${present}-${task.kind}`,
+    name: `${like.volume}-${replica}-${task.kind}`,
     like,
     task: { ...task, directory: '/present' },
     claims: { present },

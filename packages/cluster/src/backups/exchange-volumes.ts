@@ -1,6 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { Target } from '@windlass/target/target'
-import type { ExchangeRequest, UseRequest } from '@windlass/target/volumes'
+import { carriedBy, type ExchangeRequest, type UseRequest } from '@windlass/target/volumes'
 import { listCollection, readObject } from '../api/live/collection.ts'
 import { untilGone } from '../api/live/informer.ts'
 import { isTerminating, type LiveObject } from '../api/live/live-object.ts'
@@ -109,10 +109,13 @@ export async function exchangeVolumes(
 
 /** Copies what the stopped replicas take along. Returns those that must not start. */
 async function carryFiles(scope: NamespaceScope, like: DataSet, request: ExchangeRequest): Promise<readonly string[]> {
-  const { bindings, restarted, carried, report, signal } = request
-  if (carried === undefined) return []
+  const { bindings, restarted, emptied, report, signal } = request
   const held: string[] = []
-  for (const { claim, volume } of bindings.filter((binding) => restarted.includes(replicaOf(like, binding.claim)))) {
+  for (const { claim, volume } of bindings) {
+    const carried = carriedBy(claim, request)
+    // The keys of a node that gets an empty volume are in no backup, so it takes them along even if no release runs.
+    const carries = restarted.includes(replicaOf(like, claim)) || emptied?.claims.includes(claim)
+    if (carried === undefined || !carries) continue
     const name = `${claim}-carry`
     await deleteTool(scope, name, signal)
     const present = await volumeOfClaim(scope, claim, signal)

@@ -1,14 +1,15 @@
 import { readFile } from 'node:fs/promises'
 import { CodedError } from '@windlass/errors/coded-error'
 import { quantityOf } from '@windlass/interfaces/quantities'
-import type { FilledVolume, FoundBackup, VolumeRequest } from '@windlass/target/volumes'
+import type { EmptyRequest, FilledVolume, FoundBackup, VolumeRequest } from '@windlass/target/volumes'
 import { createObject, listObjects, readObject, requestDeletion } from '../api/live/collection.ts'
 import type { NamespaceScope } from '../api/ownership.ts'
 import { podsPath } from '../pods/component-pods.ts'
 import { type LivePod, ordinalOf } from '../pods/stateful-set.ts'
-import { type BackedUp, copiesUnder, type DataSet, replicaOf } from './backed-up.ts'
-import { claimsPath, type LiveClaim } from './bind-volumes.ts'
+import { type BackedUp, copiesUnder, type DataSet, dataSetOf, replicaOf } from './backed-up.ts'
+import { claimsPath, type LiveClaim, nodesOfClaim } from './bind-volumes.ts'
 import { type PodRun, runPod } from './run-pod.ts'
+import { runTool } from './tool-pod.ts'
 
 interface FillRequest extends VolumeRequest {
   readonly backup: FoundBackup
@@ -26,6 +27,17 @@ export function fillVolume(scope: NamespaceScope, backedUp: BackedUp, request: F
     await runPod(scope, { name, data, near, outlives: true, report, signal, ...reader })
   }
   return stageVolume(scope, backedUp, { name, present: backup.claim, backup, fill, signal })
+}
+
+/** Creates a claim with an empty volume. That is where the volume of the node is, so that one pod can mount both. */
+export async function fillEmpty(scope: NamespaceScope, request: EmptyRequest): Promise<FilledVolume> {
+  const { claim: name, replica, signal } = request
+  const like = dataSetOf(request)
+  const present = `${like.volume}-${replica}`
+  const nodes = await nodesOfClaim(scope, present, signal)
+  const task = { ...request.task, directory: '/staged' }
+  const fill = () => runTool(scope, { ...request, name, like, task, claims: { staged: name }, nodes })
+  return stageVolume(scope, like, { name, present, fill, signal })
 }
 
 interface Staging {

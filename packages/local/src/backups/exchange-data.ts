@@ -4,7 +4,7 @@ import type { Carried } from '@windlass/data/data-task'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { ProcessReplica } from '@windlass/target/process-set'
 import type { Target } from '@windlass/target/target'
-import type { ExchangeRequest } from '@windlass/target/volumes'
+import { carriedBy, type ExchangeRequest } from '@windlass/target/volumes'
 import { syncDirectory } from '../files/atomic-file.ts'
 import type { Home } from '../files/home.ts'
 import { containerOf, recordContainer, recordVolume, volumeOf } from '../state/container-records.ts'
@@ -60,7 +60,7 @@ export async function exchangeData(
   target: Pick<Target, 'apply'>,
 ): Promise<readonly string[]> {
   const { home } = context
-  const { bindings, restarted, carried, signal } = request
+  const { bindings, restarted, signal } = request
   const { resource } = setOf(request)
   const { id } = resource
   const present = readDesiredSet(home, id)
@@ -86,6 +86,7 @@ export async function exchangeData(
   }
   const held: string[] = []
   for (const [replica, own] of Map.groupBy(moves, (move) => move.replica)) {
+    const carried = carriedBy(replica.name, request)
     if (carried === undefined || (await carryFiles(home, { replica, moves: own, carried, signal }))) continue
     recordStop(home, replica.name)
     held.push(replica.name)

@@ -5,7 +5,15 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { DataResult, UnpackTask } from '@windlass/data/data-task'
 import { deleteOwn } from '@windlass/data/own-files'
-import type { DataSource, FetchedVolume, FilledVolume, FillRequest, SourceRequest } from '@windlass/target/volumes'
+import { CodedError } from '@windlass/errors/coded-error'
+import type {
+  DataSource,
+  EmptyRequest,
+  FetchedVolume,
+  FilledVolume,
+  FillRequest,
+  SourceRequest,
+} from '@windlass/target/volumes'
 import { containerRecordNames } from '../state/container-records.ts'
 import { type BackupContext, backedUpSet, pauseReplica, resumeReplicas, setOf } from './backup-context.ts'
 import { type DataMount, dataMountsOf } from './compose-mounts.ts'
@@ -85,6 +93,25 @@ async function restoreOwnership({ home }: BackupContext, { backup, claim, direct
 async function presentOwnership(dataDirectory: string) {
   const place = presentPlaceOf(dataDirectory)
   return place && (await dataTool({ kind: 'read-ownership', directories: [place.directory] }, place)).ownerships?.[0]
+}
+
+/** Creates `claim` as an empty directory or volume, beside the data of its node. */
+export function fillEmpty(context: BackupContext, request: EmptyRequest): Promise<FilledVolume> {
+  const { replica, task, files } = request
+  return stageData(context, request, async (places) => {
+    const [place, other] = places
+    // One of several mounts may have the keys, under names that are unknown.
+    if (place === undefined || other !== undefined)
+      throw new CodedError(
+        'LOCAL_DATA_FAILED',
+        `${replica} has no backup, and it is unknown which mount has its chain.`,
+        {
+          hint: `Nothing was changed. Stop ${replica}, restore the other nodes by their names, and resync it from one of them.`,
+        },
+      )
+    refuseLinkedDirectory(join(context.home.data, replica), files.own)
+    await dataTool({ ...task, directory: place.directory }, { ...request, prefix: place.prefix })
+  })
 }
 
 /** Fills `claim` from a sibling or an archive, beside the data of its node. */

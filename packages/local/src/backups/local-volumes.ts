@@ -12,7 +12,7 @@ import { restic } from './copies/restic.ts'
 import { refuseDataInUse } from './data-users.ts'
 import { endDrill, startDrill } from './drill/start-drill.ts'
 import { checkExchange, exchangeData } from './exchange-data.ts'
-import { fillFromCopy, fillFromSource } from './fill-data.ts'
+import { fillEmpty, fillFromCopy, fillFromSource } from './fill-data.ts'
 import { workOnData } from './node-data.ts'
 import { exportDump } from './read-dump.ts'
 import { refuseMissingDisk } from './refusals.ts'
@@ -103,6 +103,7 @@ export function localVolumes(context: BackupContext, drillLock: LeaseLock, targe
     fill: (request) => fillFromCopy(context, request),
     exportDump: (request) => exportDump(context, request),
     fillFrom: (request) => fillFromSource(context, request),
+    fillEmpty: (request) => fillEmpty(context, request),
     workOnData: (request) => workOnData(home, request),
     pathsOf: (volume) => partsOf(home, volume).flatMap(({ path }) => path ?? []),
     isDeleted: async ({ volume }) => partsOf(home, volume).some(({ path }) => path === undefined),

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
-import type { DataResult, NodeDataTask } from '@windlass/data/data-task'
+import type { DataResult } from '@windlass/data/data-task'
 import { CodedError } from '@windlass/errors/coded-error'
-import type { NodeDataRequest } from '@windlass/target/volumes'
+import type { DataTaskRequest } from '@windlass/target/volumes'
 import type { Home } from '../files/home.ts'
 import { releaseHead } from '../supervisor/guards/held-data.ts'
 import { setOf } from './backup-context.ts'
@@ -10,14 +10,11 @@ import { presentPlaceOf } from './data-place.ts'
 import { dataTool } from './data-tool.ts'
 
 /** Runs a task on the present data of a node. Returns `undefined` if that has vanished. */
-export async function workOnData(
-  home: Home,
-  request: NodeDataRequest & { readonly task: NodeDataTask },
-): Promise<DataResult | undefined> {
+export async function workOnData(home: Home, request: DataTaskRequest): Promise<DataResult | undefined> {
   const { replica: name, dataPath, task } = request
   const compose = setOf(request).set.replicas.find((replica) => replica.name === name)?.compose
   if (compose === undefined) {
-    const place = presentPlaceOf(join(home.data, name))
+    const place = presentPlaceOf(join(home.data, request.claim ?? name))
     if (place && task.kind === 'reset') releaseHead(home, name)
     return place && dataTool({ ...task, directory: place.directory }, { ...request, ...place })
   }

@@ -2,9 +2,10 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { storedStack } from '@windlass/stack/stored-stack'
 import type { Rendered } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
-import type { BackedUpComponent } from '@windlass/target/volumes'
+import type { BackedUpComponent, FoundBackup } from '@windlass/target/volumes'
 import {
   type BackupChoice,
+  claimsWithoutBackup,
   findBackups,
   newestBackups,
   placesToSearch,
@@ -22,6 +23,7 @@ import {
   readRestore,
   replicasOf,
 } from '../store/restore-record.ts'
+import type { FilesOf } from './release/release-context.ts'
 
 /** The part of a request that decides which restore one component gets. */
 export interface RestoreChoice extends BackupChoice {
@@ -30,6 +32,7 @@ export interface RestoreChoice extends BackupChoice {
   readonly isDryRun: boolean
   readonly rollbackId?: string | undefined
   readonly toolImage?: string | undefined
+  readonly filesOf?: FilesOf | undefined
   readonly report: (wait: string) => void
   /** The ID of the restores that this change makes. */
   readonly id: string
@@ -108,7 +111,8 @@ export async function restoreToMake(step: RestoreChoice): Promise<readonly Compo
     const usable = found.filter(({ atMs, problem }) => problem === undefined && atMs <= (step.atMs ?? atMs))
     if (!backedUp.replicas.every(({ claim }) => usable.some((backup) => backup.claim === claim))) return []
   }
-  const claims = backedUp.replicas.map(({ claim }) => claim)
+  const lacking = nodesWithoutBackup(step, found)
+  const claims = backedUp.replicas.map(({ claim }) => claim).filter((claim) => !lacking.includes(claim))
   // A rollback has no choice of backups.
   const breaks = step.rollbackId ? [] : await readBreaks({ ...step, ...release, component }, found)
   const chosen = newestBackups(found, claims, step).map((backup) => {
@@ -117,17 +121,52 @@ export async function restoreToMake(step: RestoreChoice): Promise<readonly Compo
   })
   if (unstarted?.volumes.every(({ atMs }) => chosen.some((one) => one.atMs === atMs))) return complete(unstarted)
   const startedAtMs = volumes.nowMs()
-  const restore = {
-    version: 2 as const,
+  const restore: Restore = {
+    version: 2,
     id: step.id,
     startedAtMs,
-    state: 'filling' as const,
+    state: 'filling',
     isDeployed: release.isApplied,
     volumes: chosen,
     previous: purpose === 'restore' ? last : undefined,
     toolImage: step.toolImage,
   }
-  return [{ backedUp: whole(step), restore }]
+  return [{ backedUp: whole(step), restore: mode === 'restore' ? withEmptyVolumes(restore, lacking, step) : restore }]
+}
+
+/**
+ * The claims of the nodes that can do without a backup, because their whole chain is restored. There are none if no node has
+ * a backup. Throws `CLUSTER_NO_BACKUP` if their keys are unknown.
+ */
+function nodesWithoutBackup(step: RestoreChoice, found: readonly FoundBackup[]): readonly string[] {
+  const { component, replicas } = step.backedUp
+  const files = step.filesOf?.(component)
+  if (files === undefined || replicas.length < whole(step).replicas.length) return []
+  const claims = replicas.map(({ claim }) => claim)
+  const lacking = claimsWithoutBackup(found, claims, step)
+  if (lacking.length === 0 || lacking.length === claims.length) return []
+  if (files.isListed || step.mode === 'beside') return lacking
+  throw new CodedError(
+    'CLUSTER_NO_BACKUP',
+    `There is no backup of ${lacking.join(', ')}, and it is unknown which files such a node must keep. Nothing was changed.`,
+    {
+      hint: `List its keys and settings under \`ownFiles\` of ${component}, even if there are none, and deploy. It then syncs from the restored nodes.`,
+    },
+  )
+}
+
+function withEmptyVolumes(restore: Restore, claims: readonly string[], step: RestoreChoice): Restore {
+  const { component } = step.backedUp
+  const files = step.filesOf?.(component)
+  const [newest] = restore.volumes.toSorted((one, other) => other.atMs - one.atMs)
+  if (claims.length === 0 || files === undefined || newest === undefined) return restore
+  const empty = claims.map((claim) => ({ claim, from: newest.from, id: '', atMs: newest.atMs, isEmpty: true }))
+  return {
+    ...restore,
+    volumes: [...restore.volumes, ...empty],
+    files: { own: [...files.own], votes: [...files.votes] },
+    awaitsHead: storedStack(step.release.description).components[component]?.client === 'windlass',
+  }
 }
 
 /** Refuses to restore one replica of a replicated cache, because its master would overwrite the restored data. */

@@ -21,11 +21,12 @@ export function planRestore(options: RestorePlanOptions & { readonly isBeside?: 
   const fills = restores
     .filter(({ restore }) => restore.state === 'filling')
     .map(({ backedUp, restore }): AnyOperation => {
-      const sources = restore.volumes.map(({ claim, from, id, atMs, machine }) =>
-        restore.node
-          ? `${restore.node}: ${restore.fetched ? 'using the download' : 'fetching the data'} of ${id}`
-          : `${claim}: restoring the ${from} of ${new Date(atMs).toISOString()}${machine ? ` from ${machine}` : ''}`,
-      )
+      const sources = restore.volumes.map(({ claim, from, id, atMs, machine, isEmpty }) => {
+        if (restore.node)
+          return `${restore.node}: ${restore.fetched ? 'using the download' : 'fetching the data'} of ${id}`
+        if (isEmpty) return `${claim}: creating an empty volume`
+        return `${claim}: restoring the ${from} of ${new Date(atMs).toISOString()}${machine ? ` from ${machine}` : ''}`
+      })
       const fields = operationOnVolumes(rendered, backedUp, 'fill-volumes')
       return { ...fields, reason: sources.join('; '), purpose: isBeside ? 'beside' : 'restore', restore }
     })

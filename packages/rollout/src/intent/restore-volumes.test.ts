@@ -119,6 +119,26 @@ test('only the replica without a backup is named', async () => {
   expect(refusal).toMatchObject({ message: expect.stringMatching(/backup of data-n-\d\. /) })
 })
 
+test('a node without a backup gets an empty volume and keeps its old one, wherever the restore is killed', async () => {
+  const claims = ['data-n-0', 'data-n-1', 'data-n-2']
+  const filesOf = () => ({ own: ['*.key'], votes: [], isListed: true })
+  const chain = { name: 'n', from: 'snapshot', filesOf, acceptQuorumLoss: true } as const
+  for (let killAt = 0, isKilled = true; isKilled; killAt++) {
+    const { regions, storage } = await backedUp()
+    for (const name of claims) storage.write(name, 1)
+    await regions.run((command) => command.backUp('eu', 'n'))
+    storage.snapshots.pop()
+    for (const name of claims) storage.write(name, 2)
+    const rows = () => claims.map((name) => storage.rowsOf(name).join())
+    isKilled = (await regions.run((command) => command.restore('eu', chain), killAt)) === 'killed'
+    const { state } = (regions.worlds.eu.records.get('restore-of-n') ?? {}) as { state?: string }
+    if (state !== 'restored') await regions.run((command) => command.restore('eu', chain))
+    expect(rows(), `call ${killAt}`).toEqual(['1', '1', ''])
+    await regions.run((command) => command.restore('eu', { ...chain, from: undefined, mode: 'undo' }))
+    expect(rows(), `call ${killAt}`).toEqual(['1,2', '1,2', '1,2'])
+  }
+})
+
 test('the newest backup wins, wherever it is; of two with one time the snapshot', async () => {
   const { regions, storage } = await backedUp()
   expect(await regions.run(restore)).toMatchObject({ restores: [{ restore: { volumes: [{ from: 'snapshot' }] } }] })

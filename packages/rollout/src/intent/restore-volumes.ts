@@ -265,6 +265,10 @@ async function nodeWarnings(
     warnings.push(
       `All nodes of ${component} stop together. A restore of one node by its name leaves the others serving.`,
     )
+  if (step.mode === 'restore' && restored.length < replicas.length)
+    warnings.push(
+      `The other nodes of ${component} keep their chain, and supply its newer blocks again. To take the chain back, restore ${component} as a whole.`,
+    )
   if (!keepsKeys && files.own.length > 0)
     warnings.push(
       `Newer keys and wallets of ${component} stay only in the replaced data, as do newer settings among that data. Copy them before you delete that.`,

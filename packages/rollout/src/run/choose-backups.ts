@@ -105,13 +105,8 @@ export function newestBackups(
   claims: readonly string[],
   choice: BackupChoice,
 ): readonly FoundBackup[] {
-  const { sinceMs = 0, atMs = Number.POSITIVE_INFINITY } = choice
-  const own = ofNamedMachine(found, choice.machine)
-    .filter(({ claim }) => claims.includes(claim))
-    .toSorted((one, other) => other.atMs - one.atMs)
-  const inTime = own.filter((backup) => backup.atMs >= sinceMs && backup.atMs <= atMs)
-  // Passing over a complete backup of this release would silently lose data.
-  const whole = inTime.filter(({ problem }) => [undefined, newerFormat, otherMachine].includes(problem))
+  const { atMs = Number.POSITIVE_INFINITY } = choice
+  const { own, inTime, whole } = candidatesOf(found, claims, choice)
   const chosen = claims.flatMap(
     (claim) =>
       ofOneMachine(
@@ -141,6 +136,28 @@ export function newestBackups(
       hint: `\`windlass backup list\` shows all backups. ${remedy}`,
     },
   )
+}
+
+/** The claims that have no complete backup within a choice. Pure. Throws `CLUSTER_NO_BACKUP` for an unknown machine. */
+export function claimsWithoutBackup(
+  found: readonly FoundBackup[],
+  claims: readonly string[],
+  choice: BackupChoice,
+): readonly string[] {
+  const { whole } = candidatesOf(found, claims, choice)
+  return claims.filter((claim) => !whole.some((backup) => backup.claim === claim))
+}
+
+/** Narrows backups to those of these claims, then to the chosen time, and then to complete ones. The newest are first. */
+function candidatesOf(found: readonly FoundBackup[], claims: readonly string[], choice: BackupChoice) {
+  const { sinceMs = 0, atMs = Number.POSITIVE_INFINITY } = choice
+  const own = ofNamedMachine(found, choice.machine)
+    .filter(({ claim }) => claims.includes(claim))
+    .toSorted((one, other) => other.atMs - one.atMs)
+  const inTime = own.filter((backup) => backup.atMs >= sinceMs && backup.atMs <= atMs)
+  // Passing over a complete backup of this release would silently lose data.
+  const whole = inTime.filter(({ problem }) => [undefined, newerFormat, otherMachine].includes(problem))
+  return { own, inTime, whole }
 }
 
 /** The volumes of a target. Throws `ROLLOUT_NO_VOLUMES` if it keeps no backups. */

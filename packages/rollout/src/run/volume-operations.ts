@@ -1,7 +1,7 @@
 import type { Carried } from '@windlass/data/data-task'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { Target } from '@windlass/target/target'
-import type { BackupRequest, VolumeRequest } from '@windlass/target/volumes'
+import type { BackupRequest, ExchangeRequest, VolumeRequest } from '@windlass/target/volumes'
 import type { AnyOperationOf, RunnablePlan } from '../plan/action-operation.ts'
 import { breaksOfExchange, readBreaks, writeBreaks } from '../store/data-breaks.ts'
 import { keptDirectories } from '../store/lacking-directories.ts'
@@ -15,6 +15,7 @@ import {
   writeRestore,
 } from '../store/restore-record.ts'
 import { volumesOf } from './choose-backups.ts'
+import { fillEmpty } from './fill-empty.ts'
 
 /** An operation on the volumes of one component. */
 export interface VolumeWork extends VolumeRequest {
@@ -48,7 +49,10 @@ export async function fillVolumes(
   const deleted = await deletedVolumes(restore, work)
   for (const backup of restore.volumes.filter(({ restored }) => restored === undefined || deleted.has(restored))) {
     const claim = restoredName(backup.claim, restore.id)
-    const filled = { ...backup, ...(await volumes.fill({ ...work, backup, claim, skipsErrors: purpose === 'beside' })) }
+    const filling = backup.isEmpty
+      ? fillEmpty(restore, backup.claim, work)
+      : volumes.fill({ ...work, backup, claim, skipsErrors: purpose === 'beside' })
+    const filled = { ...backup, ...(await filling) }
     current = { ...current, volumes: current.volumes.map((other) => (other === backup ? filled : other)) }
     await writeRestore(record, current)
   }
@@ -94,7 +98,8 @@ export async function exchangeVolumes(operation: AnyOperationOf<'exchange-volume
     })
     .flatMap(({ claim, volume }) => (volume === undefined || deleted.has(volume) ? [] : { claim, volume }))
   const restarted = isDeployed ? replicas.map(({ name }) => name) : []
-  const request = { ...work, bindings, restarted, carried: carriedIn(operation, restore), toolImage: restore.toolImage }
+  const files = { carried: carriedIn(operation, restore), emptied: emptiedIn(operation, restore) }
+  const request = { ...work, ...files, bindings, restarted, toolImage: restore.toolImage }
   if (!hasBegun) await volumesOf(work.target).checkExchange?.(request)
   const breaks = await readBreaks(work)
   await writeRestore(record, restore)
@@ -112,6 +117,15 @@ function carriedIn({ keeps, direction }: AnyOperationOf<'exchange-volumes'>, res
   if (direction === 'undo') return source || files.votes.length > 0 ? { files, needsVote, onto: 'former' } : undefined
   const own = [...files.own, ...keptDirectories(restore).map((path) => `/${path}`)]
   return { files: { ...files, own }, needsVote, onto: source ? 'foreign' : 'backup' }
+}
+
+function emptiedIn(
+  { keeps, direction }: AnyOperationOf<'exchange-volumes'>,
+  { volumes, files }: Restore,
+): ExchangeRequest['emptied'] {
+  const claims = volumes.filter(({ isEmpty }) => isEmpty).map(({ claim }) => claim)
+  if (direction === 'undo' || files === undefined || claims.length === 0) return undefined
+  return { claims, carried: { files, needsVote: keeps?.needsVote ?? false, onto: 'foreign' } }
 }
 
 function voteMissing(held: readonly string[], file: string): CodedError {

@@ -43,8 +43,8 @@ export function writeBreaks({ target, component, signal }: BreakRequest, breaks:
 
 /** Returns the data breaks caused by a volume swap that ended at `atMs`. Resynced data does not descend from the replica's own backups. */
 export function breaksOfExchange(restore: Restore, kind: 'restore' | 'undo', atMs: number): readonly DataBreak[] {
-  return restore.volumes.map(({ claim, atMs: backupMs }) => {
-    const restoredMs = restore.node === undefined ? backupMs : undefined
+  return restore.volumes.map(({ claim, atMs: backupMs, isEmpty }) => {
+    const restoredMs = restore.node === undefined && !isEmpty ? backupMs : undefined
     return { claim, kind, atMs, dataMs: kind === 'undo' ? restore.startedAtMs : restoredMs }
   })
 }

@@ -19,6 +19,8 @@ const volumeSchema = z.object({
   formerName: z.string().optional(),
   machine: z.string().optional(),
   isDump: z.boolean().optional(),
+  /** The node has no backup, and gets an empty volume. `from` and `atMs` are those of the newest backup of its siblings. */
+  isEmpty: z.boolean().optional(),
   consistency: z.enum(['changed', 'unchecked']).optional(),
   /** Names an earlier backup that may hold more than this one. */
   warning: z.string().optional(),
@@ -49,8 +51,10 @@ export const restoreSchema = z.object({
   node: z.string().optional(),
   /** The data source of a resync. URLs are stripped of parts that may be secret. */
   source: dataSourceSchema.optional(),
-  /** A resync does not take these files from its source. */
+  /** A resync does not take these files from its source, and a node that gets an empty volume keeps them. */
   files: nodeFilesSchema.optional(),
+  /** Whether a node that gets an empty volume is Windlass's own, which then waits for the restored head. */
+  awaitsHead: z.boolean().optional(),
   /** The replaced data of a resync has missed the upgrade at this height. */
   missedHeight: z.int().optional(),
   /** This digest tells whether a later command names the same source. */

@@ -21,8 +21,20 @@ export const presetOwnFiles = {
   evm: ['keystore', 'nodekey', 'key', '*.key', 'discovery-secret', 'jwt*', 'password*', '*.toml', '*-nodes.json'],
 } as const
 
-/** The identities of the consensus clients, and the record of the last `resync` or `prune`. */
-export const beaconOwnFiles = ['enr', 'enr.dat', 'peer-id.json', 'peer_id.json', 'network-keys', 'kvstore', '/task.*']
+/** The slashing histories of Lighthouse and Nimbus, Teku, Prysm and Lodestar. */
+const slashingHistories = ['slashing_protection.sqlite*', 'slashprotection', 'validator.db', 'validator-db']
+
+/** The identities and slashing histories of the consensus clients, and the record of the last `resync` or `prune`. */
+export const beaconOwnFiles = [
+  'enr',
+  'enr.dat',
+  'peer-id.json',
+  'peer_id.json',
+  'network-keys',
+  'kvstore',
+  '/task.*',
+  ...slashingHistories,
+]
 
 /** CometBFT creates its write-ahead log and its transaction index if they are missing, so many snapshots omit them. */
 export const cometbftOptionalDirectories = ['cs.wal', 'tx_index.db']

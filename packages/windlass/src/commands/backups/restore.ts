@@ -136,9 +136,10 @@ export async function restore(options: RestoreFlags, context: CommandContext): P
     )
     const restarted = started.size > 0 ? [`restarted with this data: ${[...started].join(', ')}`] : []
     const warnings = mode === 'undo' ? [] : restores.flatMap(({ restore }) => restore.volumes.flatMap(breakLines))
+    const ofChains = mode === 'restore' ? restores.flatMap((one) => chainLines(one, opened.stack)) : []
     return {
       ...ended,
-      lines: [...ended.lines, ...restarted, ...warnings],
+      lines: [...ended.lines, ...restarted, ...ofChains, ...warnings],
       data: { restores: restores.map(recordOf), ...ended.data },
       verdict: verdict && withUnverifiedChecks(verdict, unverifiedChecks),
     }
@@ -172,11 +173,26 @@ function breakLines({ warning }: Restore['volumes'][number]): readonly string[] 
   return warning ? [`warning: ${warning}`] : []
 }
 
+/** Says which nodes do not continue from a backup of their own. */
+function chainLines(restored: ComponentRestore, stack: Stack): readonly string[] {
+  const { component, replicas: all } = restored.backedUp
+  if (nodeFilesOf(stack, component) === undefined) return []
+  const namesOf = (replicas: typeof all) => replicas.map(({ name }) => name).join(', ')
+  const replicas = replicasOf(restored)
+  if (replicas.length < all.length)
+    return [
+      `the chain has not gone back, because the other nodes supply its present blocks to ${namesOf(replicas)}; to take it back, restore ${component} as a whole`,
+    ]
+  const emptied = all.filter(({ claim }) => restored.restore.volumes.some((one) => one.claim === claim && one.isEmpty))
+  return emptied.length > 0 ? [`synced from the restored nodes, for lack of a backup: ${namesOf(emptied)}`] : []
+}
+
 function backupLines(restores: readonly ComponentRestore[], nowMs: number): readonly string[] {
   return restores.flatMap((one) =>
     one.restore.volumes.flatMap((backup) => {
-      const { claim, from, atMs, machine, isDump } = backup
+      const { claim, from, atMs, machine, isDump, isEmpty } = backup
       const { name = claim } = replicasOf(one).find((replica) => replica.claim === claim) ?? {}
+      if (isEmpty) return `${name}: has no backup, so it keeps its keys and syncs from the restored nodes`
       const age = durationText(Math.max(0, nowMs - atMs))
       const source = machine ? `, from the machine ${machine}` : ''
       return [
