@@ -86,14 +86,14 @@ test.concurrent('a lone signer whose ledger lacks its log starts only with the c
   await place.done(['deploy', '--accept-new-data'])
 })
 
-test.concurrent('a lone node whose data was deleted begins a new chain', async () => {
+test.concurrent('a lone node whose data was deleted begins a new chain with the consent', async () => {
   await using place = await Place.make()
   writeMember(place, { count: 1, index: 0 })
   await place.done(up)
   const original = await firstHash(place)
   await place.done(['down', '--yes'])
   deleteFiles(place, '.')
-  await place.done(up)
+  await place.done([...up, '--accept-new-data'])
   expect(await firstHash(place)).not.toBe(original)
 })
 
@@ -139,9 +139,8 @@ test.concurrent('the first member after a power cut returns by the advice, altho
   await Promise.all([first.cutPower(), second.cutPower()])
 
   const [, text] = await outcomeOf(first, up)
-  const [, flag = '', command = ''] =
-    /or add (--\S+) to the next command.*then run: windlass (?:--home \S+ )?(.+)/.exec(text) ?? expect.fail(text)
-  await first.done([...command.trim().split(' '), flag])
+  const [, command = ''] = /then run: windlass (?:--home \S+ )?(.+)/.exec(text) ?? expect.fail(text)
+  await first.done(command.trim().split(' '))
   const height = await heightOf(first)
   await second.done(up)
   await expect.poll(() => heightOf(first), patiently).toBeGreaterThan(height)

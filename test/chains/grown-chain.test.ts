@@ -20,7 +20,8 @@ test('a chain that has gained a node is restored as a whole, and the new node mi
       backup: { method: 'copy', copies },
     }
     const watcher = { kind: 'watcher', ports: { api: place.ports.api } }
-    place.write('windlass.yaml', JSON.stringify({ name: 'grown', components: { node, watcher } }))
+    const environments = { local: { target: 'local', timeouts: { readySeconds: 45 } } }
+    place.write('windlass.yaml', JSON.stringify({ name: 'grown', components: { node, watcher }, environments }))
   }
   const heightOf = (ordinal: number) => place.node(ordinal).getBlockNumber({ cacheTime: 0 })
   const hashAt = async (ordinal: number, blockNumber: bigint) => {
@@ -35,12 +36,14 @@ test('a chain that has gained a node is restored as a whole, and the new node mi
   await place.done(['backup'])
   const laterHeight = (await heightOf(0)) + 2n
   describe(2)
-  await place.done(['deploy', '--no-backup'])
+  await place.done(['deploy', '--no-backup', '--accept-quorum-loss'])
   await hashAt(1, laterHeight + 3n)
   const [laterHash, ownKeys] = [await hashAt(1, laterHeight), keys()]
   expect(ownKeys).not.toEqual([])
 
-  expect((await outcomeOf(place, ['restore', 'node-0', '--yes']))[1]).toContain('the chain has not gone back')
+  expect((await outcomeOf(place, ['restore', 'node-0', '--yes', '--accept-quorum-loss']))[1]).toContain(
+    'the chain has not gone back',
+  )
   expect(await hashAt(0, laterHeight)).toBe(laterHash)
 
   // With its only peer stopped, the new node would otherwise begin a chain of its own.

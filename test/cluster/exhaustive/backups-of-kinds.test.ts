@@ -42,6 +42,30 @@ test('a chain returns from the archive that `windlass node backup` wrote, and it
   expect(nodes.map((row) => (row.height ?? 0) >= height)).toEqual([true, true, true])
 })
 
+test('a chain that has gained a node returns from its snapshots, and that node keeps its key', async () => {
+  const node = {
+    ...small,
+    kind: 'chain',
+    replicas: 1,
+    image: await registryImage('node'),
+    consensus: { blockTimeSeconds: 2, initialDifficultyHexDigits: 2 },
+    config: { mining: { maxHashesPerSecond: 200 } },
+    backup: snapshots,
+  }
+  await using place = await CommandPlace.make({ stack: { components: { node } } })
+  const onNewNode = (script: string) => kubectl(place.namespace, 'exec', 'tested-node-1', '--', 'sh', '-c', script)
+  await place.ends(0, 'deploy')
+  await place.ends(0, 'backup')
+  place.write({ node: { replicas: 2 } })
+  await place.ends(0, 'deploy', '--no-backup', '--accept-quorum-loss')
+  await onNewNode('echo own >/data/own.key; echo later >/data/later')
+  expect((await place.ends(0, 'restore', 'node', '--yes')).stdout).toContain('for lack of a backup: tested-node-1')
+  expect(await onNewNode('cat /data/own.key; ls /data')).toMatch(/^own(?!.*later)/s)
+  expect(await kubectl(place.namespace, 'logs', 'tested-node-1')).toContain('a peer has supplied the former head')
+  await place.ends(0, 'restore', 'node', '--undo')
+  expect(await onNewNode('cat /data/later')).toContain('later')
+})
+
 test('a cache with replicas returns with its keys, on every replica, in a restore, its undo and a rollback', async () => {
   const exporter = { image: 'redis:7', command: ['prometheus-redis-exporter'] }
   const redis = { kind: 'cache', image: 'redis:7', replicas: 3, config: { maxMemoryMiB: 64 }, exporter }
