@@ -62,7 +62,7 @@ export async function refuseHoles(store: ChainStore, dataDir: string): Promise<v
   const [damage] = (await checkChain(store, new AbortController().signal)).damage
   if (damage === undefined) return forgetDroppedWrites(dataDir)
   throw new CodedError('CHAIN_DATA_UNREADABLE', `${dataDir} is damaged: ${damage.detail}`, {
-    hint: 'Fetch the chain from the peers with `windlass resync REPLICA`, or restore a backup. Without a stack, `windlass node check --repair` removes the blocks from the damage on.',
+    hint: 'Let `windlass resync` fetch the chain of this node from its peers, or restore a backup. Without a stack, `windlass node check --repair` removes the blocks from the damage on.',
     details: { dataDir, height: damage.height },
   })
 }

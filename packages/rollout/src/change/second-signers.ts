@@ -80,7 +80,7 @@ function recordSuspects(context: ChangeContext, situation: Situation, sharers: r
 function hintAfter(ran: RunResult, stops: readonly Stop[]): string {
   if (ran.state === 'failed') return `${ran.failure.detail} ${stopByHand}`
   if (ran.state === 'interrupted' || stops.length === 0) return stopByHand
-  return `Windlass has stopped ${namesIn(stops).join(', ')}. Give each node a key of its own before any tool starts it, and then run \`windlass start NAME --accept-double-signing\`.`
+  return `Windlass has stopped ${namesIn(stops).join(', ')}. Give each node a key of its own before any tool starts it, and then run \`windlass start ${namesIn(stops).join(' ')} --accept-double-signing\`.`
 }
 
 function namesIn(stops: readonly Stop[]): readonly string[] {

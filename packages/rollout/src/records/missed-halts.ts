@@ -1,10 +1,13 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Observation } from '@windlass/target/observation'
 import { ignoreDamage } from '@windlass/target/record-definition'
+import type { Rendered } from '@windlass/target/resource'
 import { defineRecord } from '@windlass/target/stored-record'
 import { z } from 'zod'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import { chainGateOf, haltHeightIn } from '../plan/chain-gate.ts'
+import { serves } from '../plan/replica-state.ts'
 import type { TargetAccess } from '../store/target-context.ts'
 import { readHistory } from './history.ts'
 import { readPreparedUpgrade } from './prepared-upgrade.ts'
@@ -59,10 +62,31 @@ export async function refuseMissedHalts(context: TargetAccess, { operations, ren
     const isOld = rendered.resources.some(({ id, digest }) => id === resource && digest === oldDigest)
     if (isOld || !started.some((one) => one.name === replica)) continue
     const message = `${replica} was stopped during the upgrade at height ${height}, and the new program cannot run the blocks before it.`
+    const donor = await upgradedNode(context, rendered, { resource, height })
+    const remedy = donor
+      ? `Give it newer data with \`windlass resync ${replica} --from ${donor}\``
+      : `Pass the URL or file of a newer snapshot to \`windlass resync ${replica} --from\``
     throw new CodedError('ROLLOUT_HALT_HEIGHT', message, {
-      hint: `Nothing was changed. Give it newer data with \`windlass resync ${replica} --from SIBLING\`, and start it then. If it had reached the height, pass --accept-consensus-risk.`,
+      hint: `Nothing was changed. ${remedy}, and start it then. If it had reached the height, pass --accept-consensus-risk.`,
     })
   }
+}
+
+/** Names a serving node of this resource, or of another that was upgraded at the same height. A copy may stop it, so signers come last. */
+async function upgradedNode(
+  { target, signal }: TargetAccess,
+  rendered: Rendered,
+  { resource, height }: Pick<MissedHalts[number], 'resource' | 'height'>,
+): Promise<string | undefined> {
+  const { resources = [] } = (await target.observe({ isQuick: true, signal }).catch(mayFail())) ?? {}
+  const nodes = rendered.workloads
+    .filter((workload) => workload.resource === resource || haltHeightIn(rendered, workload.component) === height)
+    .flatMap((workload) =>
+      (resources.find(({ id }) => id === workload.resource)?.replicas ?? [])
+        .filter(serves)
+        .map(({ name }) => ({ name, isSentry: chainGateOf(workload)?.custom?.signs === false })),
+    )
+  return (nodes.find(({ isSentry }) => isSentry) ?? nodes[0])?.name
 }
 
 /** Returns the height of an upgrade during which a node was stopped, if it still has that data. */

@@ -106,6 +106,7 @@ export function followIncidents(incidents: Incidents, look: IncidentLook): reado
   for (const incident of incidents.open) {
     if (further.some((trouble) => has(incident, trouble))) report(incident, 'further')
     noteFaults(incident, look, changes.has(incident))
+    updateReason(incident, look)
   }
   // The end of an incident overrules any other message.
   for (const incident of incidents.open)
@@ -241,6 +242,15 @@ function noteFaults(incident: Incident, { atMs, troubles }: IncidentLook, isRepo
   )
   const latest = new Map([...kept, ...seen].map((one) => [`${one.replica} ${one.kind}`, one]))
   incident.faults = [...latest.values()].slice(-mostMembers)
+}
+
+/** A title such as `sentry-0 cannot peer: it has 0 peers` gets the present reason, for as long as its statement holds. */
+function updateReason(incident: Incident, { troubles }: IncidentLook): void {
+  // One word before a colon is only the name of a component.
+  const [statement] = /^[^:]+ [^:]+: /.exec(incident.title) ?? []
+  if (statement === undefined) return
+  const same = troubles.filter((trouble) => has(incident, trouble) && trouble.facts.startsWith(statement))
+  if (!same.some(({ facts }) => facts === incident.title)) incident.title = same[0]?.facts ?? incident.title
 }
 
 /** Whether the daily reminder for a critical problem is due. A single message could be overlooked. */

@@ -78,6 +78,22 @@ test('an alarm about missed blocks gets the title of the jail that follows', () 
   expect(incidents.open.map(({ title }) => title)).toEqual(['is jailed'])
 })
 
+test('an alarm follows the reason of its statement without a message, but no other statement', () => {
+  const incidents = incidentsSchema.parse({})
+  const settings = { atMs: 0, afterMs: 0, everyMs: minuteMs, uses: {}, isSuppressed: () => false, newId: () => 'id' }
+  const look = (facts: string) => {
+    const trouble: Trouble = { key: 'node-0', component: 'node', isCritical: true, facts, likely: '', next: '' }
+    return [followIncidents(incidents, { ...settings, troubles: [trouble] }).length, incidents.open[0]?.title]
+  }
+  expect(
+    ['node-0 is kept idle: no reference.', 'node-0 is kept idle: no blocks.', 'node-0 starts: soon.'].map(look),
+  ).toEqual([
+    [1, 'node-0 is kept idle: no reference.'],
+    [0, 'node-0 is kept idle: no blocks.'],
+    [0, 'node-0 is kept idle: no blocks.'],
+  ])
+})
+
 test('a second jailing is sent while the incident is still open, but a short gap is no recovery', () => {
   const incidents = incidentsSchema.parse({})
   const settings = {

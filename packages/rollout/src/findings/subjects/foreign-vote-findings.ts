@@ -5,6 +5,7 @@ import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import { findForeignVote } from '../../gates/own-votes.ts'
 import { holdsVotingKeys } from '../../gates/voter-witnesses.ts'
+import { isInFirstRun } from '../../plan/replica-state.ts'
 import type { TargetContext } from '../../store/target-context.ts'
 import { type Finding, findingFor } from '../finding.ts'
 
@@ -22,8 +23,11 @@ export async function askForeignVoteFindings(
     // The guard of a key that waits after a power cut tells past votes from present ones, and stops it if necessary.
     return replicas
       .filter((replica) => !awaitsKeyCheck(replica) && !following.some(({ name }) => name === replica.name))
-      .map(async ({ name: replica }): Promise<readonly Finding[]> => {
-        const vote = await findForeignVote(context, { rendered, observation, spec, replica })
+      .map(async (observed): Promise<readonly Finding[]> => {
+        const { name: replica, readiness } = observed
+        // The check before its start has judged earlier votes, which a witness that has only just caught up still shows.
+        const idleAtMs = isInFirstRun(observed) ? readiness.sinceMs : undefined
+        const vote = await findForeignVote(context, { rendered, observation, spec, replica, idleAtMs })
         if (vote?.state !== 'yes') return []
         const facts = `the key of ${replica} votes elsewhere: ${vote.witness} has a vote at height ${vote.height} that ${replica} has not cast`
         return [findingFor('foreign-vote', { component, replica, facts, suspects: [] })]

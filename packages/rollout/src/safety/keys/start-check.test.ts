@@ -183,24 +183,41 @@ test('a stop keeps its time across down, so the votes of a spare before up count
   expect(JSON.stringify(await healthOf(chain.changeContext))).toContain('votes elsewhere')
 })
 
-test('health leaves the votes of a key that waits after a power cut to its guard', async () => {
-  const chain = await running()
+/** Lets a spare vote for a crashed node, which is observed with this reason from then on. */
+async function afterSpare(reason: string): Promise<SimulatedCosmos> {
+  const chain = await running({ hasVoteFile: true })
   chain.crash()
   chain.setSpare(true)
   await passBlocks(chain, 5)
-  const { target } = chain.simulation
+  const { target, clock } = chain.simulation
   const observe = target.observe.bind(target)
-  const readiness = withCondition({ state: 'progressing', reason: 'KeyCheck', detail: '', sinceMs: 0 })
+  const readiness = withCondition({ state: 'progressing', reason, detail: '', sinceMs: clock.nowMs() })
   target.observe = async (options) => {
     const observation = await observe(options)
     const resources = observation.resources.map((one) => ({
       ...one,
-      replicas: one.replicas.map((replica) => ({ ...replica, readiness })),
+      replicas: one.replicas.map((replica) => ({ ...replica, readiness, restarts: 0 })),
     }))
     return { ...observation, resources }
   }
+  return chain
+}
+
+test('health leaves the votes of a key that waits after a power cut to its guard', async () => {
+  const chain = await afterSpare('KeyCheck')
+  await passBlocks(chain, 3)
   expect(JSON.stringify(await healthOf(chain.changeContext))).not.toContain('votes elsewhere')
 })
+
+test.each([true, false])(
+  'health reports a node that has just started only if its spare goes on: %s',
+  async (goesOn) => {
+    const chain = await afterSpare('Starting')
+    chain.setSpare(goesOn)
+    await passBlocks(chain, 3)
+    expect(JSON.stringify(await healthOf(chain.changeContext)).includes('votes elsewhere')).toBe(goesOn)
+  },
+)
 
 test('health notes a stop that another tool has ended', async () => {
   const chain = await running()

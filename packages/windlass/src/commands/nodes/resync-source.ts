@@ -36,7 +36,7 @@ export function sourceOf(options: ResyncFlags, directory: string): Pick<ResyncRe
     throw usageError('--sha256 needs 64 hexadecimal digits.', 'Pass the digest that the publisher gives.')
   if (into?.startsWith('/') || into?.split('/').includes('..'))
     throw usageError(`--into ${into} is outside the data of the node.`, 'Pass a relative path, such as data.')
-  const { url, upload } = from.includes('://') ? published(from, sha256) : uploaded(from, directory)
+  const { url, upload } = from.includes('://') ? published(from, sha256) : uploaded(from, directory, options.replica)
   return { from: { kind: 'archive', url, sha256: sha256?.toLowerCase() ?? '', into, stripComponents }, upload, choices }
 }
 
@@ -79,7 +79,7 @@ function published(url: string, sha256: string | undefined): Archive {
   return { url }
 }
 
-function uploaded(from: string, directory: string): Archive {
+function uploaded(from: string, directory: string, node: string): Archive {
   if (from === '-' && process.stdin.isTTY)
     throw usageError('--from - reads standard input, which is a terminal.', 'Pipe the archive in.')
   if (from === '-') return { url: 'standard input', upload: { open: () => process.stdin } }
@@ -90,7 +90,7 @@ function uploaded(from: string, directory: string): Archive {
   if (stats.isDirectory())
     throw usageError(
       `${path} is a directory.`,
-      'Pipe it in: `tar -c -C DIRECTORY . | windlass resync NODE --from - --yes`.',
+      `Pipe it in: \`tar -c -C ${path} . | windlass resync ${node} --from - --yes\`.`,
     )
   const open = () => createReadStream(path, { highWaterMark: 2 ** 20 })
   return { url: path, upload: { open, bytes: stats.isFile() ? stats.size : undefined } }
