@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { ensureHome, type Home, homeAt } from './files/home.ts'
 import type { DesiredReplica } from './state/desired-set.ts'
+import { findLostData, recordHeldData } from './state/held-data.ts'
 import { isStopped, recordStop } from './state/stops.ts'
-import { findLostData, recordHeldData } from './supervisor/guards/held-data.ts'
 import { rememberVote, unguardedVoteWarnings } from './supervisor/guards/last-votes.ts'
 
 /** Makes a home in which `node-0` has these records, by their extensions. */

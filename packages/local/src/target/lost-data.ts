@@ -13,22 +13,16 @@ import { vanishedHolders } from '../releases/file-holders.ts'
 import { findLeftFiles } from '../releases/left-files.ts'
 import { configOf } from '../state/applied-sets.ts'
 import { recordLostData } from '../state/backup-times.ts'
+import { awaitVanishedHead, chainHeadIn } from '../state/chain-head.ts'
 import { type DesiredReplica, readDesiredSet } from '../state/desired-set.ts'
 import { finishedJobsNeeding, forgetJobsNeeding } from '../state/finished-jobs.ts'
+import { findLostData, forgetHeldData, isMounted, unmountedDisks, vanishedHeadOf } from '../state/held-data.ts'
 import { leaveOutputsToRelease, readOutputsSince } from '../state/job-outputs.ts'
 import { readRepeatedLosses, readSetupLosses, type SetupLoss } from '../state/lost-setups.ts'
 import { appOf } from '../state/release-directories.ts'
 import { processSetOf } from '../state/render-desired.ts'
 import { readSetStatus } from '../state/set-status.ts'
 import { isStopped } from '../state/stops.ts'
-import { awaitVanishedHead, chainHeadIn } from '../supervisor/guards/chain-head.ts'
-import {
-  findLostData,
-  forgetHeldData,
-  isMounted,
-  unmountedDisks,
-  vanishedHeadOf,
-} from '../supervisor/guards/held-data.ts'
 import { unguardedVoteWarnings } from '../supervisor/guards/last-votes.ts'
 import { type DataOwner, findTotalLoss, lostPlacesOf, recordTotalLoss } from '../supervisor/guards/total-loss.ts'
 

@@ -3,9 +3,9 @@ import { isAbsolute, join } from 'node:path'
 import type { Home } from '../../files/home.ts'
 import { isRunning } from '../../processes/process-identity.ts'
 import { finishedJobsNeeding } from '../../state/finished-jobs.ts'
+import { findLostData, unmountedDisks } from '../../state/held-data.ts'
 import { recordSetupLoss, type SetupLoss } from '../../state/lost-setups.ts'
 import { readSetStatus } from '../../state/set-status.ts'
-import { findLostData, unmountedDisks } from './held-data.ts'
 
 /** A replica, with the directories of this machine that it mounts. */
 export interface DataOwner {

@@ -9,10 +9,10 @@ import { removeContainer } from '../../processes/containers.ts'
 import { volumeOf } from '../../state/container-records.ts'
 import { forgetFailedRun } from '../../state/failed-runs.ts'
 import { forgetFinished } from '../../state/finished-jobs.ts'
+import { forgetHeldData } from '../../state/held-data.ts'
 import { forgetSetupLosses } from '../../state/lost-setups.ts'
 import { endPause } from '../../state/pauses.ts'
 import { claimedVolumes, forgetVolumes } from '../../state/volumes.ts'
-import { forgetHeldData } from '../../supervisor/guards/held-data.ts'
 import { forgetVote } from '../../supervisor/guards/last-votes.ts'
 
 /** Deletes the data and the logs of a resource. After an interruption the next call deletes the rest. */

@@ -12,8 +12,8 @@ import {
   vanishedHeadText,
 } from '@windlass/interfaces/block-removal'
 import { jsonIn } from '@windlass/interfaces/json-text'
-import { listFiles } from '../../files/atomic-file.ts'
-import { ifReadable } from '../../files/file-facts.ts'
+import { listFiles } from '../files/atomic-file.ts'
+import { ifReadable } from '../files/file-facts.ts'
 
 /** Reads the head of Windlass's own node from its data directory; `undefined` for other data, and for a chain without blocks. */
 export function chainHeadIn(dataDirectory: string): ChainHead | undefined {
