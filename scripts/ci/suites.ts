@@ -334,8 +334,8 @@ export const suites: readonly Suite[] = [
   },
   {
     name: 'docker-server',
-    minutes: 4,
-    sources: ['packages/local/src/{images,launch,supervisor}', 'packages/windlass/src/adopt'],
+    minutes: 7,
+    sources: ['packages/local/src/{compose,images,launch,supervisor}', 'packages/windlass/src/adopt'],
     project: 'exhaustive',
     tests: ['test/local/containers/docker-*'],
     needs: ['cluster', 'podman'],

@@ -55,8 +55,8 @@ export interface JobRuns {
 
 /** The images, tools and files that others can change on this machine. */
 export interface Machine {
-  /** Finds the images of a stored resource that this machine no longer has. */
-  missingImages(resource: Resource): readonly MissingImage[]
+  /** Finds the images of a stored resource, or of some of its replicas, that this machine no longer has. */
+  missingImages(resource: Resource, replicas?: readonly string[]): readonly MissingImage[]
   /** Says why no backup can be taken on this machine. Returns `undefined` if its tools are in place. */
   whyNoBackups(): string | undefined
   /** Says why the program of an upgrade could not start. Returns `undefined` if no reason is found. */

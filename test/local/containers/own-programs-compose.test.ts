@@ -87,8 +87,7 @@ volumes: { dumps: {} }
   expect(sql('select count(*) from rows')).toBe('678')
   expect(await answer()).toEqual({ version: 1, password, database: true })
   expect(docker('exec', `${project}-Web_App-1`, 'id', '-u')).toBe('1234')
-  const old = docker('inspect', '--format', '{{.State.Status}} {{.HostConfig.RestartPolicy.Name}}', ...ofCompose)
-  expect(old).toBe('exited no\nexited no')
+  for (const id of ofCompose) expect(docker('ps', '--all', '--quiet', `--filter=id=${id}`)).toBe('')
   expect((await place.done(['plan'])).stdout).toContain('Nothing to do')
 
   place.write('settings.json', '{"version": ')
@@ -468,9 +467,12 @@ test('a takeover starts a stopped replica before it stops one that runs', async 
   const inspect = (field: string, name: string) => docker('inspect', '--format', `{{.${field}}}`, name)
   const running = inspect('Id', `${project}-app-1`)
   docker('stop', `${project}-app-2`)
+  const takenAt = new Date().toISOString()
   await place.done(['up', '--detach', '--yes'])
+  const ends = ['events', `--since=${takenAt}`, `--until=${new Date().toISOString()}`, '--filter=event=die']
+  const endedNs = docker(...ends, `--filter=container=${running}`, '--format={{.TimeNano}}')
   const startedMs = Date.parse(inspect('State.StartedAt', `${project}-app-2`))
-  expect(Date.parse(inspect('State.FinishedAt', running))).toBeGreaterThan(startedMs)
+  expect(Number(endedNs) / 1e6).toBeGreaterThan(startedMs)
   await place.done(['down', '--volumes', '--yes'])
 })
 
@@ -549,12 +551,13 @@ test('a stop through Docker is reported once, and `up` and `start` end it for al
   expect(running()).toBe('web')
 })
 
-test('a kept container in the network of the host cannot start until Windlass has left', async (context) => {
+test('the kept container of a signer in the network of the host cannot start until Windlass has left', async (context) => {
   requireCompose(context)
   await using place = await Place.make(surroundings)
   const { docker, compose } = engineOf(place)
   const service = `${sleeper(node)}, network_mode: host`
   place.write('compose.yaml', `services:\n  free: { ${service} }\n  limited: { ${service}, cpus: 0.7 }`)
+  place.write('windlass.yaml', 'name: shop\ncomponents: { all: { kind: compose, signs: true } }')
   compose('up', '--detach')
   using _ = { [Symbol.dispose]: () => void compose('down') }
   const kept = ['free', 'limited'].map((name) => compose('ps', '--quiet', name))

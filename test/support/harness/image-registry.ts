@@ -7,11 +7,12 @@ const mediaType = 'application/vnd.docker.distribution.manifest.v2+json'
 
 /**
  * A stand-in for a registry on loopback. `imageIds` maps each repository to the image that all its tags name. It serves only
- * manifests, so the engine must already have those images.
+ * manifests, so the engine must already have those images, or get them from `onRequest`.
  */
-export async function imageRegistry() {
+export async function imageRegistry(onRequest?: () => void) {
   const imageIds = new Map<string, string>()
   const server = createServer(({ url = '' }, reply) => {
+    onRequest?.()
     const digest = imageIds.get(url.split('/')[2] ?? '')
     const config = { mediaType: 'application/vnd.docker.container.image.v1+json', size: 1, digest }
     const manifest = JSON.stringify({ schemaVersion: 2, mediaType, config, layers: [] })

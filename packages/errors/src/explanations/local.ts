@@ -49,8 +49,8 @@ export const localErrors = {
     'message names.',
   ],
   LOCAL_IMAGE_MISSING: [
-    'Docker or Podman could not download the image of a component, and has printed the reason. Nothing was changed.',
-    'Correct the image, or log in to its registry.',
+    'Docker or Podman could not download the image of a component, or its tag no longer names the image of the release.',
+    'Nothing was changed. Correct the image, log in to its registry, or deploy the present image.',
   ],
   LOCAL_KEY_SIGNS: [
     'The supervisor did not start a validator, because',

@@ -18,6 +18,7 @@ const inspectedSchema = z.object({
   Id: z.string(),
   Name: z.string().transform((name) => name.replace(/^\//, '')),
   Image: z.string(),
+  Created: z.string().default(''),
   State: z.object({ Status: z.string(), ExitCode: z.number(), StartedAt: z.string() }),
   Config: z.object({
     Labels: z.record(z.string(), z.string()).nullish(),
@@ -65,4 +66,8 @@ export function labelOf({ Config }: EngineContainer, name: string): string | und
 /** A container that is paused, or waits for its next restart, has not ended. */
 export function hasEnded({ State }: EngineContainer): boolean {
   return ['created', 'configured', 'exited', 'stopped', 'dead'].includes(State.Status)
+}
+
+export function volumesOf({ Mounts }: EngineContainer): readonly string[] {
+  return (Mounts ?? []).flatMap(({ Type, Name }) => (Type === 'volume' && Name ? Name : []))
 }

@@ -7,7 +7,7 @@ import { containerDirectories, containerOf, originalHomeOf } from '../state/cont
 import type { DesiredSet } from '../state/desired-set.ts'
 import { allowStart } from './blocked-start.ts'
 import { readVolumeRecord } from './compose-volumes.ts'
-import { composeLabels, hasEnded, labelOf, listContainers } from './engine-containers.ts'
+import { composeLabels, type EngineContainer, hasEnded, labelOf, listContainers } from './engine-containers.ts'
 import {
   foreignContainers,
   isCopyOf,
@@ -41,6 +41,8 @@ export function removeEnded({ applied }: DesiredSet): void {
  */
 const placeholderHash = 'windlass-placeholder'
 
+export const isPlaceholder = (found: EngineContainer) => labelOf(found, composeLabels.hash) === placeholderHash
+
 /**
  * Compose finds an anonymous volume only through an earlier container of its service. For each replica of an ended set that has
  * such volumes and no container of compose, this creates one that cannot start.
@@ -54,7 +56,7 @@ export function leavePlaceholders(home: Home, { applied }: DesiredSet): void {
     const copies = foreignContainers(home, runtime, compose.project).filter((found) =>
       isCopyOf(found, compose, Number.POSITIVE_INFINITY),
     )
-    if (copies.some((found) => labelOf(found, composeLabels.hash) !== placeholderHash)) continue
+    if (!copies.every(isPlaceholder)) continue
     for (const { Id } of copies) askRuntime(runtime, ['rm', Id])
     const id = askRuntime(runtime, ['create', ...placeholderWords(compose, anonymous)])
     const made = id ? listContainers(runtime, [`id=${id}`]) : []

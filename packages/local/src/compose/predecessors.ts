@@ -11,8 +11,8 @@ import { allowStart, blockStart } from './blocked-start.ts'
 import { composeLabels, type EngineContainer, hasEnded, labelOf, listContainers } from './engine-containers.ts'
 
 /*
- * A container that compose started is stopped and renamed, but kept: files outside its volumes exist nowhere else, and it runs
- * again if the release fails.
+ * A container that compose started is stopped and renamed, but kept until the release has succeeded: it runs again if that fails,
+ * and files outside its volumes exist nowhere else.
  */
 
 const predecessorSchema = z.strictObject({
@@ -60,6 +60,13 @@ export function recordedPredecessors(directory: string): readonly Predecessor[] 
 export function recordPredecessors(directory: string, found: readonly Predecessor[]): void {
   const earlier = recordedPredecessors(directory).filter(({ id }) => !found.some((one) => one.id === id))
   predecessorsFile.write(recordOf(directory), [...earlier, ...found])
+}
+
+export function forgetPredecessor(directory: string, id: string): void {
+  predecessorsFile.write(
+    recordOf(directory),
+    recordedPredecessors(directory).filter((one) => one.id !== id),
+  )
 }
 
 /** Returns when a takeover last had to kill a container that could write to a volume or a mounted path. */

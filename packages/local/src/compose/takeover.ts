@@ -218,7 +218,7 @@ export function takeoverLines({
       : []),
     ...(others.length > 0 ? [`These stay with compose: ${others.join(', ')}.`] : []),
     ...changes(),
-    'Their volumes and mounted directories are reused. Files written outside these stay in the old containers, which are kept but no longer restart.',
+    'Their volumes and mounted directories are reused. Files written outside these, and the old logs, are kept but not passed on.',
     ...replaced.flatMap((found) => filesOutsideVolumes(runtime, found)),
     'From now on, use `windlass stop`, `start`, `deploy` and `exec --new` instead of the commands of compose.',
     ...(runtime === 'podman'

@@ -38,7 +38,9 @@ export async function wantProject(
     )
     if (latest?.isDone && !isKnownRun) recordFinished(home, name, { id, revision, needs: [] })
     if (latest) recordPredecessors(dataDirectory, found)
-    recordVolumes(dataDirectory, container, latest?.volumes ?? {})
+    // The others may be surplus instances, which have started later.
+    const namesake = found.find((one) => one.isRunning && one.name === container.name)
+    recordVolumes(dataDirectory, container, (namesake ?? latest)?.volumes ?? {})
     await prepareOverlays(home, { container, version: mountedVersion(name, container.content), dataDirectory })
   }
 }

@@ -4,12 +4,14 @@ import { mountedAnonymous, readVolumeRecord } from '../compose/compose-volumes.t
 import { upFrom } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
 import { runCommandSync } from '../run-command.ts'
-import { hasSystemd, startsAtBoot } from './systemd-unit.ts'
+import { hasSystemd, mayInstallUnit, startsAtBoot } from './systemd-unit.ts'
 
 /** The checks of a server read these facts, and change nothing. */
 export interface ServerFacts {
   readonly hasSystemd: boolean
   readonly startsAtBoot: boolean
+  /** Without root, a unit starts at boot only if its user lingers. */
+  mayInstallUnit(): boolean
   /** The free space on the disk that holds the state directory. */
   readonly freeBytes: number
   /** The first numbers that `PROGRAM version` prints; undefined if it is not installed. */
@@ -36,6 +38,7 @@ export function serverFacts(home: Home, inherited: Readonly<Record<string, strin
   return {
     hasSystemd: hasSystemd(),
     startsAtBoot: startsAtBoot(home),
+    mayInstallUnit,
     freeBytes: bavail * bsize,
     versionOf(program) {
       const { state, stdout } = runCommandSync([program, 'version'], { env: inherited })

@@ -3,6 +3,7 @@ import { homedir, userInfo } from 'node:os'
 import { dirname, join } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
+import { describeError } from '@windlass/errors/describe-error'
 import { digestOf } from '@windlass/target/canonical-json'
 import { readFileIfPresent } from '../files/atomic-file.ts'
 import { directoryChanges } from '../files/directory-changes.ts'
@@ -68,6 +69,8 @@ export function hasSystemd(): boolean {
   return existsSync('/run/systemd/system')
 }
 
+export const mayInstallUnit = () => isRoot() || isLingering()
+
 /** Whether the release of a home starts with the machine. */
 export function startsAtBoot(home: Home): boolean {
   return existsSync(unitOf(home).path) && systemctl('is-enabled', '--quiet', unitOf(home).name) === undefined
@@ -89,11 +92,15 @@ export async function installUnit(home: Home, stack: string, signal: AbortSignal
   }
   refuse(hasSystemd() ? undefined : 'this machine does not run systemd.')
   refuse(/[\r\n]/.test(home.root) ? 'the path of the state directory has a line break.' : undefined)
-  if (!isRoot() && !isLingering()) refuse(control('loginctl', ['enable-linger']))
+  if (!mayInstallUnit()) refuse(control('loginctl', ['enable-linger']))
   ensureHome(home)
   updateServiceRecord(home, { command: [process.execPath, supervisorEntry] })
-  mkdirSync(dirname(path), { recursive: true })
-  writeFileSync(path, unitText(home, stack), { flush: true })
+  try {
+    mkdirSync(dirname(path), { recursive: true })
+    writeFileSync(path, unitText(home, stack), { flush: true })
+  } catch (error) {
+    refuse(`${describeError(error).message}.`)
+  }
   refuse(systemctl('daemon-reload') ?? systemctl('enable', '--now', name))
   for await (const _ of directoryChanges([home.records], 200, AbortSignal.any([signal, AbortSignal.timeout(startMs)])))
     if (runningService(home)) return name

@@ -2,6 +2,8 @@ import { z } from 'zod'
 import { ensureHome, type Home } from '../files/home.ts'
 import { firstVersionSchema } from '../files/json-document.ts'
 import { defineFile } from '../files/record-file.ts'
+import type { DesiredReplica } from './desired-set.ts'
+import { isStoppedForKey } from './stops.ts'
 
 /* Rules for the starts that the supervisor makes on its own. They are stored beside the release, so they restart nothing. */
 
@@ -10,6 +12,8 @@ const ruleSchema = z.object({
   startsFirst: z.boolean().optional(),
   /** The set neither signs nor migrates, so it may be restarted because of another one, and may serve while it is not ready. */
   isRestartable: z.boolean().optional(),
+  /** No replica of the set can sign, so compose may start it. */
+  holdsNoKey: z.boolean().optional(),
   /** The set is a migration job. If its end is unknown, only a deploy starts it again. */
   isMigration: z.boolean().optional(),
   /** A release of the set starts without the files that earlier ones have written. */
@@ -42,6 +46,11 @@ export function readStartRules(home: Home): StartRules {
 
 export function isMigration(home: Home, id: string): boolean {
   return readStartRules(home)[id]?.isMigration === true
+}
+
+/** Whether it is known that a replica of the set `id` cannot sign. */
+export function holdsNoKey(home: Home, id: string, { name, care }: DesiredReplica): boolean {
+  return readStartRules(home)[id]?.holdsNoKey === true && care.lastVote === undefined && !isStoppedForKey(home, name)
 }
 
 /** Stores rules. Those of other sets stay for a rollback, and so does `startedNeeds` if the compose files were not read. */

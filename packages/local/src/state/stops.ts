@@ -55,6 +55,11 @@ export function isStoppedOutside(home: Home, replica: string): boolean {
   return authorOf(home, replica) === 'engine'
 }
 
+/** When the stop through the container engine was recorded, if that is what holds a replica. */
+export function stoppedOutsideAtMs(home: Home, replica: string): number | undefined {
+  return isStoppedOutside(home, replica) ? fileAt(recordOf(home, replica))?.mtimeMs : undefined
+}
+
 /** Whether Windlass has stopped the replica because it had the key of another node. */
 export function isStoppedForKey(home: Home, replica: string): boolean {
   return authorOf(home, replica) === 'key-guard'

@@ -20,6 +20,7 @@ import { appliedRendered } from './applied-rendered.ts'
 import { backUpOrRefuse, stopNotice } from './backup-first.ts'
 import { planRestart, type ReplicaChoice, type RestartOptions } from './plan-restart.ts'
 import { planStart, planStop } from './plan-stop.ts'
+import { pullBeforeStart } from './pull-before-start.ts'
 import { observedState } from './release/observed-state.ts'
 
 /** Finds the replicas that a name means. Throws if it means none. */
@@ -34,7 +35,10 @@ export function restartIntent(
   return actionIntent({
     ...headingOf('restart', ...names),
     plan: (facts) => planRestart(chosenIn(facts, names, select)),
-    before: backups && ((held, facts) => backUpBeforeRerun(held, facts, backups.report)),
+    async before(held, facts) {
+      pullBeforeStart(held, facts.plan)
+      if (backups) await backUpBeforeRerun(held, facts, backups.report)
+    },
   })
 }
 
@@ -59,6 +63,7 @@ export function startIntent(names: readonly string[], select: Select): ActionInt
   return actionIntent({
     ...headingOf('start', ...names),
     endsStops: true,
+    before: async (held, { plan }) => pullBeforeStart(held, plan),
     plan(facts) {
       const plan = planStart(chosenIn(facts, names, select))
       const recorded = appliedRendered(facts).resources.map(({ id }) => id)
@@ -80,6 +85,7 @@ export function startAllIntent(
   return actionIntent({
     ...headingOf('start'),
     endsStops: true,
+    before: async (held, { plan }) => pullBeforeStart(held, plan),
     async plan(facts) {
       // Without the settings of the release, it is unknown which replicas sign.
       if (facts.lostRelease) throw facts.lostRelease.error

@@ -11,6 +11,7 @@ import { procedureOf } from '../operate/procedure.ts'
 import { servingLine, startLine } from '../reporters/outcome-lines.ts'
 import { chooseReporter } from '../reporters/rollout/choose-reporter.ts'
 import { undeployedLines } from '../reporters/status-lines.ts'
+import { sayLines } from '../reporters/warning-lines.ts'
 import { replicaSelection } from './restart.ts'
 
 interface StopFlags extends RunningFlags {
@@ -65,6 +66,7 @@ async function stopOrStart(command: keyof typeof commands, options: StopFlags, c
     const lines = ['Nothing was started: the whole stack is down, as after a reboot.', startLine(words.windlass, false)]
     return { exitCode: exitCode.failed, data: { target: target.description, started: [], outcome: 'failed' }, lines }
   }
+  if (isStart && result.state === 'done') sayLines((await target.clearPredecessors?.(signal)) ?? [], context)
   const edits = isStart && result.state === 'done' ? await undeployedEdits(options, target, context) : []
   const idle = named.map((name) => `${name} ${unchanged}`).join('; ') || 'nothing was started'
   const summary = names.length === 0 ? idle : `${outcome} ${names.join(', ')}`

@@ -9,6 +9,7 @@ import { openPorts } from '@windlass/stack/open-ports'
 import type { Stack } from '@windlass/stack/stack'
 import type { Target } from '@windlass/target/target'
 import { type CommandContext, type CommandResult, exitCode, shownLines, usageError } from '../command.ts'
+import { installAskedUnit } from '../compose/start-at-boot.ts'
 import { deployFile } from '../deploy/deploy-file.ts'
 import type { DeployFlags } from '../deploy/deploy-options.ts'
 import { deployResult } from '../deploy/deploy-result.ts'
@@ -60,7 +61,9 @@ export async function up(flags: UpFlags, context: CommandContext): Promise<Comma
   const untilChanged = await watchCode()
   sayTarget(target, context, 'up', file ?? stack.name)
   sayWarnings(warnings, context)
-  const unit = options.boot ? await target.startAtBoot({ stack: stack.name, signal: interruption.drain }) : undefined
+  const firstUnit = options.boot
+    ? await target.startAtBoot({ stack: stack.name, signal: interruption.drain })
+    : undefined
   const hasPage = !options.detach && format !== 'json'
   let opening: Promise<ServedPage> | undefined
   // The web server is loaded on demand, because loading it at once would delay the deploy.
@@ -77,6 +80,7 @@ export async function up(flags: UpFlags, context: CommandContext): Promise<Comma
     repeatedBy: commandOf(
       'up',
       options.boot ? '--boot' : options.detach && '--detach',
+      options.boot === false && '--boot=false',
       options.watch && '--watch',
       options.keepOutputs && '--keep-outputs',
     ),
@@ -94,7 +98,9 @@ export async function up(flags: UpFlags, context: CommandContext): Promise<Comma
   }
   if (outcome.exitCode !== exitCode.done) return shown
 
-  const started = await withStartedStack(shown, { stack, omissions, unit, result }, target, context)
+  const running = (await runningStack(target.records, interruption.drain)) ?? stack
+  const unit = firstUnit ?? (await installAskedUnit({ stack: running, target, flags: options }, context))
+  const started = await withStartedStack(shown, { stack, running, omissions, unit, result }, target, context)
   if (options.detach)
     return { ...started, lines: [...started.lines, '`windlass status` shows it, `windlass down` stops it'] }
   killAtSecondInterrupt()
@@ -162,6 +168,8 @@ function notHere({ environment }: Stack): CodedError {
 
 interface Start {
   readonly stack: Stack
+  /** The stack of the release, with the services of its compose projects. */
+  readonly running: Stack
   readonly omissions: Omissions | undefined
   /** The systemd unit that starts the stack at a boot. */
   readonly unit: string | undefined
@@ -171,7 +179,7 @@ interface Start {
 /** Adds to the result of `up` what a user needs to work with the stack: its addresses, outputs, monitors and open ports. */
 async function withStartedStack(
   outcome: CommandResult,
-  { stack, omissions, unit, result }: Start,
+  { stack, running, omissions, unit, result }: Start,
   target: OpenedTarget,
   { interruption }: CommandContext,
 ): Promise<CommandResult> {
@@ -181,7 +189,7 @@ async function withStartedStack(
   const monitors = await startedMonitors(stack, target, signal)
   const services = serviceAddresses(stack, resources)
   const { outputs } = await runningOutputs(await readRunning(target, signal), signal)
-  const open = openPorts((await runningStack(target.records, signal)) ?? stack)
+  const open = openPorts(running)
   const lines = [
     ...outcome.lines,
     ...(result.state === 'deployed' && services.length === 0 ? [servingLine(result.verdict)] : []),

@@ -5,16 +5,18 @@ import { agrees } from '../operate/agrees.ts'
 import { sayLines } from '../reporters/warning-lines.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 import { composeMigrationHints } from './migration-hints.ts'
+import { type BootFlags, rebootLines } from './start-at-boot.ts'
 
 /** Says which containers of compose the prepared release replaces, and asks. Throws `WINDLASS_DECLINED`, or `WINDLASS_USAGE`. */
 export async function confirmTakeover(
   { target, stack }: { readonly target: OpenedTarget; readonly stack: Stack },
-  flags: { readonly yes?: boolean; readonly dryRun?: boolean; readonly boot?: boolean },
+  flags: BootFlags & { readonly yes?: boolean; readonly dryRun?: boolean },
   context: CommandContext,
 ): Promise<void> {
   const lines = target.takeover?.() ?? []
   if (lines.length === 0) return
-  const reboot = flags.boot ? [] : ['After a reboot nothing starts, unless you use `windlass up --boot`.']
+  // A plan is read before `up --detach`.
+  const reboot = rebootLines(stack, target, flags.dryRun ? { detach: true } : flags)
   sayLines([...lines, ...reboot, ...composeMigrationHints(stack)], context)
   if (flags.dryRun || (await agrees('Take them over?', flags.yes ?? false, context))) return
   throw new CodedError('WINDLASS_DECLINED', 'Nothing was changed.', { hint: 'The containers stay with compose.' })

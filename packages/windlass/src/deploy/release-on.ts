@@ -79,12 +79,14 @@ export async function withTargetNotes(
   const isOnlyRecorded = result.state === 'deployed' && result.plan.operations.every(({ kind }) => kind === 'gate')
   if (result.state === 'unchanged' || isOnlyRecorded) await target.supervise({ signal })
   const givenBack = ['failed', 'rolled-back', 'rollback-failed'].includes(result.state) ? target.giveBack?.() : []
+  const hasPassed = result.state === 'deployed' || result.state === 'unchanged'
+  const cleared = hasPassed ? await target.clearPredecessors?.(signal) : []
   const notes = [
     ...(givenBack ?? []),
+    ...(cleared ?? []),
     ...(['planned', 'unchanged', 'deployed', 'applied'].includes(result.state) ? (result.plan.keptFields ?? []) : []),
     ...(target.notes?.(context.directory, context.format === 'json' ? 'per-replica' : 'once') ?? []),
   ]
-  const hasPassed = result.state === 'deployed' || result.state === 'unchanged'
   const held = hasPassed ? await heldPodsOf(result.plan.rendered, target, signal) : []
   const plan = held.length > 0 ? { ...result.plan, heldPods: held } : result.plan
   if (result.state !== 'planned' && result.state !== 'unchanged')

@@ -34,6 +34,7 @@ export function startRulesOf(
       {
         startsFirst,
         isRestartable,
+        holdsNoKey: own.every((holder) => !holder.mayHavePower && !mayHoldKey({ target }, holder)),
         isMigration,
         leavesFiles,
         startedNeeds: isRead ? needs.filter(isOnlyStarted) : undefined,

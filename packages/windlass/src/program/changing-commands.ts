@@ -49,7 +49,11 @@ export function addChangingCommands(program: Command, run: Run): void {
     )
     .option('--keep-outputs', keepOutputsHelp, false)
     .option('-d, --detach', 'return after the deploy and leave it running', false)
-    .option('--boot', 'like --detach, and let systemd continue the release after a reboot', false)
+    .option(
+      '--boot [boolean]',
+      'like --detach, and let systemd continue the release after a reboot; false: not even if a compose file asks for that',
+      trueOrFalse,
+    )
     .option('--allow-changes', 'let the web page roll back, scale, deploy, verify and label', false)
     .option('--watch', 'deploy again when the stack file or the code of a program changes', false)
     .option('--free-ports', 'move all ports of the stack if some are in use; remembered until `down --volumes`', false)

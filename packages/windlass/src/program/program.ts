@@ -312,8 +312,10 @@ function withNameExplained(
   })
 }
 
-/** `--keep-secrets` may have a value. In `rollback --keep-secrets 3`, it must not take the number of the release for that. */
+/** Two flags may have a value. They must not take the argument for that, as in `rollback --keep-secrets 3` or `up --boot FILE`. */
 function withFlagValues(words: readonly string[]): readonly string[] {
-  const isBare = (word: string, index: number) => word === '--keep-secrets' && /^\d+$/.test(words[index + 1] ?? '')
+  const isBare = (word: string, index: number) =>
+    (word === '--keep-secrets' && /^\d+$/.test(words[index + 1] ?? '')) ||
+    (word === '--boot' && words.slice(0, index).includes('up') && !/^(true|false)$/.test(words[index + 1] ?? ''))
   return words.map((word, index) => (isBare(word, index) ? `${word}=true` : word))
 }

@@ -3,6 +3,7 @@ import { fileURLToPath } from 'node:url'
 import { CodedError } from '@windlass/errors/coded-error'
 import { readerKeySecret } from '@windlass/interfaces/reader-key'
 import { caddyRoutes } from '@windlass/local/caddy-routes'
+import { clearPredecessors } from '@windlass/local/clear-predecessors'
 import { clientResponses } from '@windlass/local/client-responses'
 import { stagedProgram, upgradeFolder } from '@windlass/local/cosmovisor'
 import { createLocalTarget, type LocalTarget } from '@windlass/local/local-target'
@@ -54,6 +55,7 @@ export function openLocal(context: EnvFileContext, timeouts: Timeouts = {}): Loc
     callReference: (...request) => referenceCaller(secrets())(...request),
     isWrongPassword: (path, password) => keystoreChecker(secrets())(path, password),
     readSecret: (source) => secretReader(secrets())(source),
+    clearPredecessors: (signal) => clearPredecessors(home, { directory, signal }),
     routes: {
       ingressRoutes: async () => caddyRoutes(home),
       callRoute,

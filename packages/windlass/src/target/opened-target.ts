@@ -33,6 +33,9 @@ export interface OpenedTarget extends Target, AsyncDisposable {
   readonly hide?: LocalTarget['hide']
   readonly takeover?: LocalTarget['takeover']
   readonly giveBack?: LocalTarget['giveBack']
+  /** Saves and removes the containers of compose that a change has replaced, and says what happened. */
+  readonly clearPredecessors?: (signal: AbortSignal) => Promise<readonly string[]>
+  readonly startAtBoot?: LocalTarget['startAtBoot']
   readonly serverFacts?: LocalTarget['serverFacts']
   readonly replacedData?: () => readonly ReplacedData[]
   readonly remains?: LocalTarget['remains']

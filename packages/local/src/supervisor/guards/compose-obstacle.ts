@@ -7,9 +7,12 @@ import {
   recordedPredecessors,
   retire,
 } from '../../compose/predecessors.ts'
+import { isUnstarted, mayStillStart } from '../../compose/unstarted-copies.ts'
 import type { Home } from '../../files/home.ts'
+import { commandRuntime } from '../../processes/container-runtime.ts'
 import { type DesiredReplica, readDesiredSet } from '../../state/desired-set.ts'
 import { readSetStatus } from '../../state/set-status.ts'
+import { holdsNoKey } from '../../state/start-rules.ts'
 import type { StartObstacle } from '../runner-context.ts'
 
 const turnRetryMs = 500
@@ -43,6 +46,15 @@ export async function endPredecessors(
   const copies = foreign.filter((found) => isCopyOf(found, compose, count))
   for (const copy of copies.filter((found) => !isRetired(found))) {
     const isAgreed = agreed.some(({ id: other, name }) => other === copy.Id && name === copy.Name)
+    if (!isAgreed && isUnstarted(copy) && holdsNoKey(home, id, wanted)) {
+      if (mayStillStart(copy, compose)) {
+        const detail = `compose is about to start an instance of it, ${copy.Name}`
+        return { finding: { state: 'progressing', reason: 'Waiting', detail }, retryMs: turnRetryMs }
+      }
+      // It has no files and no log. Its volumes stay.
+      await commandRuntime(runtime, ['rm', copy.Id])
+      continue
+    }
     if (!hasEnded(copy) && !isAgreed) {
       const detail = `compose runs an instance of it, ${copy.Name}. Stop that, or take it over with \`windlass up\`.`
       return { finding: { state: 'failed', reason: 'SecondCopy', detail }, retryMs: copyRetryMs }

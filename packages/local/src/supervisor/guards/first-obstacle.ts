@@ -1,5 +1,6 @@
 import type { RunnerContext, StartObstacle } from '../runner-context.ts'
 import { endPredecessors } from './compose-obstacle.ts'
+import { undoFailedReplacement } from './failed-replacement.ts'
 import type { SignerStart } from './key-check-program.ts'
 import { findHold, findStartObstacle } from './start-obstacle.ts'
 import { findGuardObstacle } from './vote-guard.ts'
@@ -11,6 +12,7 @@ export async function findFirstObstacle(
   { isManual }: { readonly isManual: boolean },
 ): Promise<StartObstacle | undefined> {
   const { set, wanted } = start
+  await undoFailedReplacement(home, set.id, wanted)
   return (
     (await findHold(home, wanted, { ignoresStop: isManual })) ??
     findGuardObstacle(home, set.id, wanted) ??

@@ -1,0 +1,160 @@
+import { spawnSync } from 'node:child_process'
+import { globSync, readFileSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { beforeEach, expect, test } from 'vitest'
+import { nodeImage } from '../../support/edits/system.ts'
+import { engineOf, requireCompose } from '../../support/harness/docker-engine.ts'
+import { imageRegistry } from '../../support/harness/image-registry.ts'
+import { Place } from '../../support/harness/place.ts'
+import { programProject } from '../../support/harness/program-project.ts'
+
+beforeEach((context) => requireCompose(context))
+
+const service = {
+  image: nodeImage,
+  init: true,
+  restart: 'unless-stopped',
+  command: ['sh', '-c', 'echo started; exec sleep 600'],
+  healthcheck: { test: ['CMD', 'true'], interval: '1s' },
+}
+
+/** Starts a database with an anonymous volume, an API that needs it, and further services under compose. */
+function startShop(place: Place, others: object = {}) {
+  const engine = engineOf(place)
+  const services = { db: { ...service, volumes: ['/data'] }, api: { ...service, depends_on: ['db'] }, ...others }
+  place.write('compose.yaml', JSON.stringify({ services }))
+  engine.compose('up', '--detach')
+  const inside = (name: string, script: string) =>
+    engine.docker('exec', `${engine.project}-${name}-1`, 'sh', '-c', script)
+  inside('db', 'echo precious >/data/rows')
+  const list = (...words: string[]) =>
+    engine
+      .docker(
+        'ps',
+        ...words,
+        `--filter=label=com.docker.compose.project=${engine.project}`,
+        '--format={{.Label "com.docker.compose.service"}}',
+      )
+      .split('\n')
+      .toSorted()
+      .join(' ')
+  return {
+    ...engine,
+    ...programProject(place),
+    inside,
+    running: () => list(),
+    existing: () => list('--all'),
+    takeOver: () => place.done(['up', '--detach', '--yes', '--boot=false']),
+    [Symbol.dispose]: () => void engine.compose('down'),
+  }
+}
+
+test('after a takeover, the old logs and files are saved, and the commands of compose leave a working site', async () => {
+  await using place = await Place.make()
+  using shop = startShop(place)
+  shop.inside(
+    'api',
+    'mkdir -p /uploads/new; echo mine >/uploads/new/file; ln -s ../../../../etc /uploads/link; echo more >>/etc/issue',
+  )
+  const images = shop.docker('images', '--quiet', '--filter=dangling=true')
+  await shop.takeOver()
+  const [saved = ''] = globSync(join(place.home, 'data/api-0/before-windlass/*'))
+  const read = (path: string) => readFileSync(join(saved, path), 'utf8')
+  expect([read('output.log'), read('files/uploads/new/file'), read('files/etc/issue')]).toEqual([
+    expect.stringMatching(/Z started\n$/),
+    'mine\n',
+    expect.stringMatching(/more\n$/),
+  ])
+  for (const path of ['', 'output.log', 'files/etc/issue']) expect(statSync(join(saved, path)).mode & 0o077).toBe(0)
+  expect(shop.docker('images', '--quiet', '--filter=dangling=true')).toBe(images)
+
+  for (const habit of ['restart', 'run --rm -T api true', 'up --detach']) {
+    expect(shop.existing(), habit).toBe('api db')
+    shop.compose(...habit.split(' '))
+    await expect.poll(() => shop.inside('db', 'cat /data/rows'), { message: habit }).toBe('precious')
+    await expect.poll(shop.running, { message: habit }).toBe('api db')
+    await shop.takeOver()
+    expect(shop.inside('db', 'cat /data/rows'), habit).toBe('precious')
+  }
+
+  await place.done(['down', '--yes'])
+  shop.compose('up', '--detach')
+  expect(shop.inside('db', 'cat /data/rows')).toBe('precious')
+})
+
+test('an old container stays if no successor mounts its volume', async () => {
+  await using place = await Place.make()
+  using shop = startShop(place)
+  shop.compose('up', '--detach', '--scale', 'db=2')
+  expect((await shop.takeOver()).stdout).toMatch(
+    /db-2-before-windlass-\w+ stays, because no successor mounts its volume/,
+  )
+  expect([shop.existing(), shop.inside('db', 'cat /data/rows')]).toEqual(['api db db', 'precious'])
+})
+
+test('compose cannot start a signer, and its failure leaves the other services running', async () => {
+  await using place = await Place.make()
+  using shop = startShop(place, { signer: service, web: { ...service, depends_on: ['signer'] } })
+  await shop.takeOver()
+  expect(shop.existing()).toBe('api db signer signer web')
+  expect(() => shop.compose('up', '--detach')).toThrow('windlass-runs-this-service')
+  await expect.poll(shop.running).toBe('api db web')
+  expect(shop.inside('db', 'cat /data/rows')).toBe('precious')
+  await place.done(['start', 'signer'])
+  await shop.takeOver()
+  expect(shop.existing()).toBe('api db signer signer web')
+
+  shop.compose('stop', 'api')
+  await expect.poll(() => shop.windlass('status')).toContain('api-0 was stopped through Docker')
+  expect(shop.running()).toBe('db signer web')
+})
+
+test('the question of a takeover says what a reboot would do', async (context) => {
+  context.skip(spawnSync('test', ['-d', '/run/systemd/system']).status === 0, 'needs a machine without systemd')
+  await using place = await Place.make()
+  using shop = startShop(place)
+  expect(await shop.windlass('up --detach')).toContain('After a reboot nothing starts any more, because this machine')
+})
+
+test('`start` and `restart` pull a pruned image, and run it only if it is that of the release', async () => {
+  await using place = await Place.make()
+  const { docker, project } = engineOf(place)
+  const { windlass } = programProject(place)
+  const archive = join(place.directory, 'image.tar')
+  let isPruned = false
+  using registry = await imageRegistry(() => {
+    if (isPruned) docker('load', '--input', archive)
+    isPruned = false
+  })
+  const base = docker('create', `--env=PROJECT=${project}`, nodeImage, 'true')
+  const [released, later] = [docker('commit', base), docker('commit', '--message=later', base)]
+  docker('rm', base)
+  docker('save', '--output', archive, released)
+  registry.imageIds.set('api', released)
+  place.write('compose.yaml', JSON.stringify({ services: { api: { ...service, image: `${registry.host}/api` } } }))
+  const prune = () => {
+    docker('rm', '--force', `${project}-api-1`)
+    docker('rmi', '--force', released)
+  }
+  const runningImage = () => docker('inspect', '--format={{.Image}}', `${project}-api-1`)
+  await place.done(['up', '--detach', '--boot=false'])
+  await place.done(['stop', 'api'])
+  prune()
+  isPruned = true
+  await place.done(['start', 'api'])
+  expect(runningImage()).toBe(released)
+
+  prune()
+  await expect.poll(() => windlass('status')).toContain('No such image')
+  isPruned = true
+  await place.done(['restart', 'api'])
+  expect(runningImage()).toBe(released)
+
+  await place.done(['stop', 'api'])
+  prune()
+  registry.imageIds.set('api', later)
+  expect(await windlass('start api')).toMatch(/^1 .*Nothing was started: this machine no longer has the image of api/s)
+  await windlass('deploy')
+  await place.done(['start', 'api'])
+  expect(runningImage()).toBe(later)
+})
