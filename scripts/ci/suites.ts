@@ -242,7 +242,7 @@ export const suites: readonly Suite[] = [
     minutes: 9,
     sources: ['packages/rollout/src/{intent/*.ts,watch}', 'packages/local/src/backups', 'packages/data/src/data-tool'],
     project: 'chains',
-    tests: ['test/chains/cosmos-{incidents,resync,upgrade}'],
+    tests: ['test/chains/cosmos-{incidents,resync,settings,upgrade}'],
     needs: ['minid'],
   },
   {

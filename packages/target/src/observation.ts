@@ -90,6 +90,8 @@ export interface ObservedReplica {
   readonly unreachableHosts?: readonly string[] | undefined
   /** The paths and volumes that held its data and have vanished. */
   readonly lostData?: readonly string[] | undefined
+  /** The files with settings among its data that were edited since its start. */
+  readonly editedFiles?: readonly FileChange[] | undefined
   /** Whether it was stopped through Docker, and no user has confirmed that with `windlass stop`. */
   readonly isStoppedOutside?: true | undefined
   /** When the target stopped it because its key has voted elsewhere. */

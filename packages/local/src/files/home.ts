@@ -42,6 +42,7 @@ const directories = [
  * | `volumes/<replica>.stopped` | both | the mark of a stop |
  * | `volumes/<replica>.failed` | supervisor | why the last run of a scheduled job failed |
  * | `volumes/<replica>.held`, `.vote` | supervisor | where it had data, and its highest vote |
+ * | `volumes/<replica>.settings` | supervisor | the digests of the settings with which a CometBFT node has started |
  * | `secrets/hidden-values.json` | commands | values that releases know only by a number |
  * | `secrets/boot-check.json` | commands | how the supervisor checks validator keys before each start |
  * | `secrets/spares/`, `secrets/damaged/` | both | second copies of records, and damaged ones that were replaced |

@@ -1,5 +1,6 @@
 import { fullDiskBytes, isDiskFull } from '../files/disk-reserve.ts'
 import { readClaim } from '../files/fenced-claim.ts'
+import { ifReadable } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
 import { sizeOf } from '../logs/file-ranges.ts'
 import { logPathOf, rotateBySize } from '../logs/log-files.ts'
@@ -7,6 +8,7 @@ import { measuredProcess } from '../processes/containers.ts'
 import { writeCounts } from '../processes/process-identity.ts'
 import type { DesiredReplica } from '../state/desired-set.ts'
 import { presentHolder } from '../state/lease-holder.ts'
+import { recordNodeSettings } from '../state/node-settings.ts'
 import type { ReplicaStatus } from '../state/set-status.ts'
 import { readStartRules } from '../state/start-rules.ts'
 import { rememberData } from './guards/data-guard.ts'
@@ -21,12 +23,13 @@ interface RunningReplica {
   readonly status: ReplicaStatus
 }
 
-/** Does the periodic work for a running process: records its data, and limits its log. Returns why it must stop. */
+/** Does the periodic work for a running process: records its data and settings, and limits its log. Returns why it must stop. */
 export async function checkRun(context: RunnerContext, replica: RunningReplica): Promise<string | undefined> {
   const { wanted, status } = replica
   const danger = await rememberData(context, wanted)
   if (danger !== undefined) return danger
   if (hasFilledDisk(context.home, replica)) return filledDisk
+  ifReadable(() => recordNodeSettings(context.home, wanted, status))
   rotateBySize(context.home, status.name, status.run, wanted.care.maxLogBytes)
   return undefined
 }

@@ -6,6 +6,7 @@ import { codeNotes, type EditNotes } from '../in-place/code-advice.ts'
 import { dataDirectoryOfProcess, findStrays } from '../processes/stray-processes.ts'
 import { shutdownNotes } from '../server/user-manager.ts'
 import { readDesiredSets } from '../state/desired-set.ts'
+import { editedSettingsNotes } from '../state/node-settings.ts'
 import { unseenVotes } from '../supervisor/guards/last-votes.ts'
 import { damagedOutputNotes } from './damaged-outputs.ts'
 import { damagedFileNotes } from './home/damaged-files.ts'
@@ -17,6 +18,7 @@ export function notesOf(home: Home, directory: string, edits?: EditNotes): reado
     ...damagedOutputNotes(home),
     ...unlessDamaged(() => codeNotes(home, directory, edits)),
     ...unlessDamaged(() => composeNotes(home, directory)),
+    ...unlessDamaged(() => editedSettingsNotes(home)),
     ...unseenVotes(home).map(
       ({ replica, path }) => `No vote of ${replica} has been seen in ${path}: check \`lastVote\`.`,
     ),

@@ -19,6 +19,7 @@ import { isOfThisBoot, isRunning, sumOfTree } from '../processes/process-identit
 import { type DesiredReplica, type DesiredSet, readDesiredSets } from '../state/desired-set.ts'
 import { hasFoundDoppelganger } from '../state/doppelgangers.ts'
 import { failedRunOf } from '../state/failed-runs.ts'
+import { editedSettings } from '../state/node-settings.ts'
 import { decodeReadiness, type ReplicaStatus, readSetStatuses, type SetStatus } from '../state/set-status.ts'
 import { swapOrdinal } from '../state/side-by-side.ts'
 import { heldAtMs, isHeldByVoteGuard, isStopped, isStoppedOutside } from '../state/stops.ts'
@@ -107,6 +108,7 @@ async function observeReplica(view: ReplicaView): Promise<ObservedReplica> {
   const readiness = withRuns(await readinessOf(view), view)
   const isDown = readiness.state === 'failed' || readiness.reason === stoppedReason
   const lostData = wanted && isDown ? await lostDataOf(view.home, wanted) : []
+  const editedFiles = editedSettings(view.home, seen)
   const isPaused = readiness.state === 'ready' && wanted?.launch.container && measured && isFrozen(measured)
   return {
     ordinal: swapOrdinal(desired, wanted?.ordinal ?? seen?.ordinal ?? 0),
@@ -116,6 +118,7 @@ async function observeReplica(view: ReplicaView): Promise<ObservedReplica> {
       ? progressing('Frozen', 'its container is paused until `docker unpause`', readiness.sinceMs)
       : readiness,
     lostData: lostData.length > 0 ? lostData : undefined,
+    editedFiles: editedFiles.length > 0 ? editedFiles : undefined,
     isStoppedOutside:
       (wanted && readiness.reason === stoppedReason && isStoppedOutside(view.home, wanted.name)) || undefined,
     heldAtMs: wanted && heldAtMs(view.home, wanted.name),

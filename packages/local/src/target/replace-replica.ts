@@ -5,8 +5,9 @@ import { awaitsKeyCheck } from '@windlass/target/condition'
 import type { Home } from '../files/home.ts'
 import { type DesiredReplica, type Launch, readDesiredSet } from '../state/desired-set.ts'
 import { lostData } from '../state/missing-data.ts'
+import { editedSettings } from '../state/node-settings.ts'
 import { appOf, releasePath, runsFromRelease } from '../state/release-directories.ts'
-import { decodeReadiness, type ReplicaStatus, type SetStatus } from '../state/set-status.ts'
+import { decodeReadiness, type ReplicaStatus, readSetStatus, type SetStatus } from '../state/set-status.ts'
 import { swapOrdinal } from '../state/side-by-side.ts'
 import { isHeldByVoteGuard } from '../state/stops.ts'
 import { wantPredecessorEnded, wantReplaced } from '../state/want.ts'
@@ -30,7 +31,9 @@ export async function replaceReplica(
   const replaced = replicas.filter((one) => one.ordinal === ordinal)
   if (how.restart) for (const replica of replaced) await refuseStartWithoutData(home, id, replica)
   else await acceptLosses(home, { id, replicas }, replaced)
-  const { generation, replica } = wantReplaced(home, id, ordinal, how)
+  const running = readSetStatus(home, id)?.replicas.find((one) => one.ordinal === ordinal)
+  const restart = how.restart || editedSettings(home, running).length > 0
+  const { generation, replica } = wantReplaced(home, id, ordinal, { restart })
   return (status) => {
     const seen = status.replicas.find((one) => one.ordinal === ordinal)
     if (status.generation < generation || seen?.revision !== replica.revision) return false

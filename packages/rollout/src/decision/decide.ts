@@ -25,6 +25,8 @@ export interface Circumstances extends UndoRisks {
   readonly lateMigration?: string | undefined
   /** The release changes only programs that were replaced in place, and this component has the first of them. */
   readonly replacedInPlace?: string | undefined
+  /** Whether the release only restarts nodes, for edits of the settings in their data. */
+  readonly onlyAppliesEdits?: boolean | undefined
   readonly isMigrating?: boolean | undefined
   readonly isPastHalt?: boolean | undefined
   /** The nodes of this chain may have blocks under their new genesis, and would then not start with the old one. */
@@ -96,6 +98,7 @@ const because = {
   inPlace: ({ replacedInPlace: name }: Case) =>
     name &&
     `the program of ${name} was replaced in place, so a rollback would start it again. To go back, install the former one`,
+  edits: 'it only applies edited files, which no rollback restores',
   node: (it: Case) => it.node && `it has changed the nodes of ${it.node}`,
   signer: (it: Case) => it.signer && `it has changed the signer ${it.signer}`,
   store: (it: Case) => it.store && `it has changed the image of ${it.store}, which keeps data`,
@@ -129,6 +132,7 @@ export const decisionTable: readonly Row[] = [
   stop('harm', 'A replica may still be migrating its data', (it) => it.isMigrating),
   stop('noWayBack', 'The release upgrades a chain at its halt height', (it) => it.isPastHalt),
   stop('noWayBack', 'The release changes only installed programs that were replaced in place', because.inPlace),
+  stop('noWayBack', 'The release only applies edits of the `config.toml` or `app.toml` of nodes', (it) => it.onlyAppliesEdits && because.edits),
   stop('noWayBack', 'The change is a restart or a restore, or starts a stopped stack again', (it) => it.change === 'other' || it.followsRestore || it.onlyResumes),
   stop('noWayBack', 'You have passed `--no-rollback` or `--wait=false`', (it) => it.isRollbackOff),
   undo('none', 'A replica, a job, a test request, an indexer, or a step on the target fails', () => true),

@@ -9,7 +9,7 @@ import type { Evidence } from '../findings/collect-evidence.ts'
 import { keyAwaitingBlocks } from '../findings/diagnose-failure.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import { refuseObstacles } from '../plan/plan.ts'
-import { stoppedNeed } from '../plan/replica-state.ts'
+import { serves, stoppedNeed } from '../plan/replica-state.ts'
 import { outsideStops } from '../plan/resource/outside-stops.ts'
 import type { Release } from '../records/release.ts'
 import type { Verdict } from '../records/verdict-schema.ts'
@@ -108,8 +108,33 @@ async function repairsOf(
       ? haltedNetworkAdvice({ evidence, nodes: finalState?.nodes ?? [] }, intent.command)
       : []),
     ...(mayAwaitMembers ? awaitedMembers(evidence, wanted, intent) : []),
+    ...editAdvice(evidence, ending.result, intent.command),
     ...(task ? [{ kind: 'person', task, afterwards: commandOf('rollback', before?.number) } as const] : []),
     ...(finalState && runsOldVersion ? resyncAdvice({ ...finalState, rendered: wanted.rendered, evidence }) : []),
+  ]
+}
+
+/** Names the edited files with which a node has failed. If the release has changed more, a node that runs may have failed for that. */
+function editAdvice(
+  { failure, observation }: Evidence,
+  { release, decided }: ReleaseEnd,
+  afterwards: Command | undefined,
+): readonly ProposedStep[] {
+  const replicas = observation?.resources.find(({ id }) => id === failure.resource)?.replicas ?? []
+  const restarted = release.operations.flatMap((operation) => {
+    if (operation.kind !== 'replace-replica' || operation.resource !== failure.resource) return []
+    const replica = replicas.find(({ ordinal }) => ordinal === operation.ordinal)
+    const files = operation.difference.map(({ path }) => path)
+    return replica && files.length > 0 && replica.editedFiles === undefined ? { replica, files } : []
+  })
+  const last = restarted.at(-1)
+  if (last === undefined || (serves(last.replica) && !decided?.circumstances.onlyAppliesEdits)) return []
+  return [
+    {
+      kind: 'person',
+      task: `correct your edit of ${listed(last.files)} in the data of ${last.replica.name}`,
+      afterwards,
+    },
   ]
 }
 

@@ -79,6 +79,8 @@ interface PlanPolicy {
   readonly only?: readonly string[] | undefined
   /** Remove every workload before it is applied, without waiting for replicas that cannot terminate. */
   readonly recreate?: boolean
+  /** Whether to restart the nodes whose settings were edited in their data. Only a deploy does. */
+  readonly appliesEdits?: boolean
   /**
    * How to treat fields that others manage: `refuse` reports an obstacle, `take` takes them over, and `yield` leaves a
    * resource alone if only others have changed it, because a rollback must not fail on it.
@@ -106,6 +108,8 @@ export interface PlanContext
 
 export function planContext({ earlier: left = {}, policy, intent, ...options }: PlanReleaseOptions): PlanContext {
   const earlier = policy?.only ? leftIn(policy.only, left, options.rendered) : left
+  const chains = options.rendered.workloads.filter(({ rolling }) => rolling.kind === 'one-at-a-time')
+  const edited = new Set(policy?.appliesEdits ? chains.map(({ resource }) => resource) : [])
   return {
     leftovers: [],
     adopted: new Set(),
@@ -122,6 +126,7 @@ export function planContext({ earlier: left = {}, policy, intent, ...options }: 
     gates: 'changed',
     consents: noConsents,
     recreate: false,
+    appliesEdits: false,
     only: undefined,
     owned: 'refuse',
     failedBefore: new Map(),
@@ -130,13 +135,24 @@ export function planContext({ earlier: left = {}, policy, intent, ...options }: 
     ...earlier,
     ...policy,
     previous: earlier.previous,
-    observed: new Map(options.observation.resources.map((resource) => [resource.id, resource])),
+    observed: new Map(
+      options.observation.resources.map((resource) => [resource.id, withEdits(resource, edited.has(resource.id))]),
+    ),
     differences: new Map(options.observation.differences?.map((difference) => [difference.id, difference])),
     obstacles: [],
     warnings: [...(options.observation.advice ?? [])],
     versions: Map.groupBy([...(earlier.previous?.resources ?? []), ...(earlier.leftovers ?? [])], ({ id }) => id),
     subjects: subjectsOf(options.rendered),
   }
+}
+
+/** Makes the replicas with edited files count as outdated, or hides these edits from a plan that does not apply them. */
+function withEdits(resource: ObservedResource, appliesEdits: boolean): ObservedResource {
+  const replicas = resource.replicas.map((replica) => {
+    if (replica.editedFiles === undefined) return replica
+    return appliesEdits ? { ...replica, digest: `${replica.digest}/edited` } : { ...replica, editedFiles: undefined }
+  })
+  return { ...resource, replicas }
 }
 
 /** A change of single components does not take over what an unfinished release has left in others. */

@@ -153,5 +153,6 @@ function updatedReplicas(
   { resources }: Observation,
 ): readonly ObservedReplica[] {
   const wanted = rendered.resources.find(({ id }) => id === resource)?.digest
-  return resources.find(({ id }) => id === resource)?.replicas.filter(({ digest }) => digest === wanted) ?? []
+  const replicas = resources.find(({ id }) => id === resource)?.replicas ?? []
+  return replicas.filter(({ digest, editedFiles }) => digest === wanted && editedFiles === undefined)
 }

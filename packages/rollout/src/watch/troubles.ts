@@ -275,7 +275,13 @@ export function isConfined({ operations = [] }: Partial<Pick<Action, 'operations
 function changedBy({ releases = [] }: ReleaseSnapshot): readonly string[] {
   const [newest, expected] = [releases.at(-1), expectedRelease(releases)]
   if (newest?.status !== 'running' || expected === undefined) return []
-  return [...differing(newest.rendered, expected.rendered), ...differing(expected.rendered, newest.rendered)]
+  // An edit of a node's settings changes no digest.
+  const edited = newest.operations.filter(({ kind, difference }) => kind === 'replace-replica' && difference.length > 0)
+  return [
+    ...differing(newest.rendered, expected.rendered),
+    ...differing(expected.rendered, newest.rendered),
+    ...edited.map(({ component }) => component),
+  ]
 }
 
 function differing(one: Rendered, other: Rendered): readonly string[] {

@@ -11,6 +11,7 @@ import { forgetFailedRun } from '../../state/failed-runs.ts'
 import { forgetFinished } from '../../state/finished-jobs.ts'
 import { forgetHeldData } from '../../state/held-data.ts'
 import { forgetSetupLosses } from '../../state/lost-setups.ts'
+import { forgetNodeSettings } from '../../state/node-settings.ts'
 import { endPause } from '../../state/pauses.ts'
 import { claimedVolumes, forgetVolumes } from '../../state/volumes.ts'
 import { forgetVote } from '../../supervisor/guards/last-votes.ts'
@@ -25,6 +26,7 @@ export function deleteVolumes(home: Home, id: string): void {
     forgetSetupLosses(home, basename(directory))
     endPause(home, basename(directory))
     forgetHeldData(home, basename(directory))
+    forgetNodeSettings(home, basename(directory))
     forgetVote(home, basename(directory))
     deleteOwn(stagedRecordOf(home, basename(directory)))
     deleteOwn(directory)

@@ -76,6 +76,7 @@ function planOperations(gathered: GatheredFacts): Plan {
       gates: options.until === 'applied' ? 'none' : unfinished.length > 0 || isBegun ? 'all' : 'changed',
       consents: intent.kind === 'rollback' ? new Set([...consents, 'stalled-network']) : consents,
       recreate: options.recreate ?? false,
+      appliesEdits: intent.kind === 'deploy',
       only: gathered.only,
       owned: consents.has('conflicts') ? 'take' : 'refuse',
     },

@@ -1,6 +1,7 @@
 import type { GateScope } from '@windlass/facts/gate-scope'
 import { canonicalJson } from '@windlass/target/canonical-json'
 import { hasCondition } from '@windlass/target/condition'
+import type { ObservedReplica } from '@windlass/target/observation'
 import { processSetSchema } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
 import { fieldDifference } from '../field-difference.ts'
@@ -122,6 +123,7 @@ export function operationSequence(options: ChangeStep) {
             kind: 'replace-replica',
             ...operationOn(resource, after),
             reason: reason ?? replaceReason(context, resource, ordinal),
+            difference: [...(replicaAt(context, resource, ordinal)?.editedFiles ?? [])],
             safety: programSafety(),
             ordinal,
             quorum,
@@ -136,9 +138,15 @@ export function operationSequence(options: ChangeStep) {
   }
 }
 
+function replicaAt({ observed }: PlanContext, { id }: Resource, ordinal: number): ObservedReplica | undefined {
+  return observed.get(id)?.replicas.find((candidate) => candidate.ordinal === ordinal)
+}
+
 function replaceReason(context: PlanContext, resource: Resource, ordinal: number): string {
-  const replica = context.observed.get(resource.id)?.replicas.find((candidate) => candidate.ordinal === ordinal)
+  const replica = replicaAt(context, resource, ordinal)
   if (!replica) return `replica ${ordinal} does not exist`
+  if (replica.editedFiles)
+    return `${replica.name} restarts with your edit of ${replica.editedFiles.map(({ path }) => path).join(' and ')}`
   const { state, reason } = replica.readiness
   if (hasCondition(replica, 'resuming')) return `${replica.name} was stopped through Docker, and starts again`
   const running = context.versions.get(resource.id)?.find(({ digest }) => digest === replica.digest)

@@ -234,7 +234,9 @@ function planRolling(
 
   if (rolling.kind === 'start-together') {
     if (cause || comparison.stale.length > 0) sequence.apply(cause ?? { reason: 'has no replica that serves' }, 'all')
-    sequence.replace({ ordinals: withResumedOf(observed, rolling.replace), quorum: 0 })
+    // Applying a resource does not restart a node for an edit.
+    const edited = observed?.replicas.filter(({ editedFiles }) => editedFiles).map(({ ordinal }) => ordinal) ?? []
+    sequence.replace({ ordinals: withResumedOf(observed, [...rolling.replace, ...edited]), quorum: 0 })
     if (sequence.changes() || !isSettled(options, comparison)) sequence.gate({ kind: 'component' })
     return sequence.end()
   }

@@ -43,7 +43,14 @@ async function circumstancesOf(run: VerifiedRun, fault: Fault): Promise<Circumst
     lateMigration: lateMigrationBefore(run, fault),
     chainPastNewFork: await chainPastNewFork(run),
     replacedInPlace: replacedInPlace(run, operations),
+    onlyAppliesEdits: onlyAppliesEdits(operations),
   }
+}
+
+/** Only the restart for an edit has a difference of its own. */
+function onlyAppliesEdits(operations: readonly AnyOperation[]): boolean {
+  const changes = operations.filter(({ kind }) => kind !== 'gate' && kind !== 'back-up')
+  return changes.every(({ kind }) => kind === 'replace-replica') && changes.some((one) => one.difference.length > 0)
 }
 
 /** Names the first changed component, if all of them differ from the way back only in installed programs. */
