@@ -169,7 +169,7 @@ export const dataSourceSchema = z.discriminatedUnion('kind', [
 export type DataSource = z.infer<typeof dataSourceSchema>
 
 /** A request about the present data of one node. */
-export interface NodeDataRequest extends VolumeRequest {
+interface NodeDataRequest extends VolumeRequest {
   readonly replica: string
   /** For a compose service with several mounts: the path of the one with the chain. */
   readonly dataPath?: string | undefined

@@ -46,24 +46,25 @@ test('a chain that has gained a node returns from its snapshots, and that node k
   const node = {
     ...small,
     kind: 'chain',
-    replicas: 1,
+    replicas: 3,
     image: await registryImage('node'),
     consensus: { blockTimeSeconds: 2, initialDifficultyHexDigits: 2 },
     config: { mining: { maxHashesPerSecond: 200 } },
     backup: snapshots,
   }
   await using place = await CommandPlace.make({ stack: { components: { node } } })
-  const onNewNode = (script: string) => kubectl(place.namespace, 'exec', 'tested-node-1', '--', 'sh', '-c', script)
+  const onNewNode = (script: string) => kubectl(place.namespace, 'exec', 'tested-node-3', '--', 'node', '-p', script)
+  const files = () => onNewNode("fs.readdirSync('/data').join()")
   await place.ends(0, 'deploy')
   await place.ends(0, 'backup')
-  place.write({ node: { replicas: 2 } })
-  await place.ends(0, 'deploy', '--no-backup', '--accept-quorum-loss')
-  await onNewNode('echo own >/data/own.key; echo later >/data/later')
-  expect((await place.ends(0, 'restore', 'node', '--yes')).stdout).toContain('for lack of a backup: tested-node-1')
-  expect(await onNewNode('cat /data/own.key; ls /data')).toMatch(/^own(?!.*later)/s)
-  expect(await kubectl(place.namespace, 'logs', 'tested-node-1')).toContain('a peer has supplied the former head')
+  place.write({ node: { replicas: 4 } })
+  await place.ends(0, 'deploy', '--no-backup')
+  await onNewNode("for (const name of ['own.key', 'later']) fs.writeFileSync('/data/' + name, '')")
+  expect((await place.ends(0, 'restore', 'node', '--yes')).stdout).toContain('for lack of a backup: tested-node-3')
+  expect(await files()).toMatch(/^(?!.*later).*own\.key/)
+  expect(await kubectl(place.namespace, 'logs', 'tested-node-3')).toContain('a peer has supplied the former head')
   await place.ends(0, 'restore', 'node', '--undo')
-  expect(await onNewNode('cat /data/later')).toContain('later')
+  expect(await files()).toContain('later')
 })
 
 test('a cache with replicas returns with its keys, on every replica, in a restore, its undo and a rollback', async () => {
