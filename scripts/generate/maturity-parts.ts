@@ -60,7 +60,7 @@ export const parts: readonly Part[] = [
   {
     name: '[One server](../setup/server.md)',
     status: 'tested',
-    suites: ['newest-caddy', 'test-requests', 'kills', 'damaged-records'],
+    suites: ['newest-caddy', 'test-requests', 'kills', 'damaged-records', 'full-disk'],
     runsAgainst: 'Caddy; systemd and sshd in one-off trials (the test suites simulate reboots)',
     hasNeverRunAgainst: "Let's Encrypt itself; `up --boot` without root",
   },
