@@ -66,6 +66,8 @@ export class SimulatedCluster {
   readonly started: string[] = []
   /** The test pods whose end was not awaited. */
   readonly urgentRemovals: string[] = []
+  /** The test pods that were deleted before their program had started. */
+  readonly cutShort: string[] = []
   /** The components whose rollouts were held, in order. */
   readonly holds: string[] = []
   readonly events: RolloutEvent[] = []
@@ -114,6 +116,14 @@ export class SimulatedCluster {
     return this.#run(interruption, (context) => rollOutWith({ ...context, rendered, description }))
   }
 
+  /** Gives one service a version, and leaves the others as they run. */
+  deployOnly(name: string, version: number) {
+    const description: unknown = JSON.parse(JSON.stringify(this.#stack()))
+    const rendered = this.#render(version, description, (one) => (one === name ? version : this.versionOf(one)))
+    const wanted = { rendered, description, environment: 'test', intent: { kind: 'deploy' }, only: [name] } as const
+    return this.#run(undefined, ({ description: _, ...context }) => runRelease(context, releaseIntent(wanted)))
+  }
+
   async rollBack(number: number, consents?: Consents) {
     const to = rollbackDestination({ releases: await this.simulation.releases(), number })
     return this.#run(undefined, ({ description: _, ...context }) =>
@@ -127,11 +137,12 @@ export class SimulatedCluster {
     return { ...stackOf(Object.fromEntries(components)), ...this.#options.settings }
   }
 
-  #render(version: number, description: unknown): Rendered {
+  #render(release: number, description: unknown, versionOf = (_component: string) => release): Rendered {
     const { components } = storedStack(description)
     const idOf = (name: string) => `apps/v1/${components[name]?.storage ? 'StatefulSet' : 'Deployment'}/${name}`
     const resources = Object.entries(components).map(([component, { phase, needs = [] }]) => {
       const metadata = { name: component }
+      const version = versionOf(component)
       const body = { ...goodBody, replicas: 2, version, metadata, ...this.#options.bodyOf?.(component, version) }
       const placed = { id: idOf(component), body, phase: phase ?? 'application', needs: needs.map(idOf) }
       return { ...simulatedResource(placed), component }
@@ -139,7 +150,7 @@ export class SimulatedCluster {
     const probe = { kind: 'endpoint-answers', port: 'api', path: '/probe' } as const
     const gates = [{ kind: 'replicas-ready' } as const, ...(this.#options.gatesProbes ? [probe] : [])]
     const workloads = resources.map((resource) => ({ ...workload(resource, 2), gates }))
-    const quota = { ...simulatedResource({ id: quotaId, body: { ...goodBody, version } }), component: 'quota' }
+    const quota = { ...simulatedResource({ id: quotaId, body: { ...goodBody, version: release } }), component: 'quota' }
     return { resources: this.#options.hasTightQuota ? [quota, ...resources] : resources, workloads }
   }
 
@@ -226,6 +237,13 @@ export class SimulatedCluster {
     const { clock } = this.simulation
     // Any call of the target is a moment at which the command can be killed.
     const step = (signal: AbortSignal) => simulated.applied({ signal })
+    const own: string[] = []
+    const isStarting = ({ resource, startedAtMs }: TestPod) =>
+      clock.nowMs() < startedAtMs + (resource.body as SimulatedBody).readyAfterMs
+    const remove = (isChosen: (pod: TestPod) => boolean) => {
+      this.cutShort.push(...this.testPods.filter((pod) => isChosen(pod) && isStarting(pod)).map(({ name }) => name))
+      this.#pods = this.#pods.filter((pod) => !isChosen(pod))
+    }
     return {
       start: async ({ resource, lifetimeMs, signal }) => {
         await step(signal)
@@ -234,6 +252,7 @@ export class SimulatedCluster {
         const startedAtMs = clock.nowMs()
         const endsAtMs = startedAtMs + (this.evictions-- > 0 ? goodBody.readyAfterMs / 2 : lifetimeMs)
         this.started.push(name)
+        own.push(name)
         this.#pods = [...this.#pods, { name, resource, startedAtMs, endsAtMs }]
         await step(signal)
         return { state: 'started', name }
@@ -241,12 +260,12 @@ export class SimulatedCluster {
       remove: async ({ name, isUrgent, signal }) => {
         if (isUrgent) this.urgentRemovals.push(name)
         await step(signal)
-        this.#pods = this.#pods.filter((pod) => pod.name !== name)
+        remove((pod) => pod.name === name)
         await step(signal)
       },
       removeAll: async (signal) => {
         await step(signal)
-        this.#pods = []
+        remove((pod) => own.includes(pod.name) || !isStarting(pod))
       },
     }
   }

@@ -20,7 +20,10 @@ export interface TestPods {
     readonly isUrgent?: boolean | undefined
     readonly signal: AbortSignal
   }): Promise<void>
-  /** Deletes every test pod of the stack, without waiting. Only the holder of the lock may call this. */
+  /**
+   * Deletes the test pods of the stack, without waiting. One that another command has left stays while its program is starting, because
+   * that may be migrating data. Only the holder of the lock may call this.
+   */
   removeAll(signal: AbortSignal): Promise<void>
 }
 

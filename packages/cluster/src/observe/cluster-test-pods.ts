@@ -12,7 +12,7 @@ import type { NamespaceScope } from '../api/ownership.ts'
 import { wantedObject } from '../change/apply/wanted-object.ts'
 import { deletePod } from '../change/remove/delete-exactly.ts'
 import { podsPath } from '../pods/component-pods.ts'
-import { listTestPods, testPodOf } from '../pods/test-pod.ts'
+import { isStarting, listTestPods, testPodOf } from '../pods/test-pod.ts'
 import { isRefusal, objectDifference } from './difference/object-difference.ts'
 
 type Pod = ReturnType<typeof testPodOf>
@@ -72,7 +72,8 @@ export class ClusterTestPods implements TestPods {
   }
 
   async removeAll(signal: AbortSignal): Promise<void> {
-    const pods = await listTestPods(this.#scope, signal)
+    const all = await listTestPods(this.#scope, signal)
+    const pods = all.filter((pod) => this.#started.has(pod.metadata.name) || !isStarting(pod))
     await Promise.all(pods.map((pod) => deletePod({ ...this.#scope, signal }, pod)))
   }
 

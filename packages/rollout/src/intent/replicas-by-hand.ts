@@ -38,6 +38,14 @@ export class ReplicasByHand {
     return { ...resource, body, digest: digestOf(body) }
   }
 
+  /** Returns those Deployments as they run, and with the digests of their release, for the undo of a failed rollback. */
+  keptInUndo(): readonly Resource[] {
+    return (this.#present?.rendered.resources ?? []).flatMap((resource) => {
+      const scaled = this.inManifest(resource)
+      return scaled === resource ? [] : { ...scaled, digest: resource.digest }
+    })
+  }
+
   #settingsOf(name: string) {
     return storedStack(this.#present?.description).components[name]
   }

@@ -67,12 +67,13 @@ export async function rollbackState(
   const state = { description, rendered: isExact ? mixed : relinked({ ...mixed, resources }, known) }
 
   const staying = names.map((name) => componentChange(destination, state, name))
-  if (only === undefined) return { wanted: { ...exact, ...state }, staying }
+  const wanted = { ...exact, ...state, keptInUndo: byHand.keptInUndo() }
+  if (only === undefined) return { wanted, staying }
   const kept = componentNames(destination, state).filter(
     (name) => !names.includes(name) && componentChange(destination, state, name).hasOtherVersion,
   )
   const intent = kept.length > 0 ? { ...exact.intent, kept } : exact.intent
-  return { wanted: { ...exact, ...state, intent, only: parts }, staying }
+  return { wanted: { ...wanted, intent, only: parts }, staying }
 }
 
 /** Adds the jobs that build these components. A service would go on serving the result of the newer build. */

@@ -11,6 +11,7 @@ import { isOwnPolicy } from '../plan/transition/former-policies.ts'
 import type { Release } from './release.ts'
 
 const shownChanges = 3
+const cutOffStatuses: readonly Release['status'][] = ['running', 'interrupted']
 
 /**
  * Says what a release changed, or tried to: `greeter: greeter.js`, `node: image 1.4 → 1.5`, `api, web: added`. Components with
@@ -27,7 +28,12 @@ export function releaseChanges(release: Release, releases: readonly Release[]): 
   )
   // After `down` there is nothing to remove, and the release of a job lacks the components that wait for it.
   const removable = followsRemoval(release, releases) ? [] : [...(before?.keys() ?? [])]
-  const names = new Set([...operations.keys(), ...(before && now ? [...now.keys(), ...removable] : [])])
+  // The settings of a release that was cut off may never have run.
+  const wasCutOff = releases.some(
+    ({ number, status }) => number === release.number - 1 && cutOffStatuses.includes(status),
+  )
+  const described = before && now && !wasCutOff ? [...now.keys(), ...removable] : []
+  const names = new Set([...operations.keys(), ...described])
   const changes = [...names].map((name) => {
     const settings = before && now ? { from: before.get(name), to: now.get(name) } : undefined
     return { name, text: shortList(componentChanges(settings, operations.get(name) ?? [])) }

@@ -70,7 +70,7 @@ export async function wantedByRollback(
   ])
   const skipped = choice.number === undefined ? skippedReleases(choice, destination) : []
   const warnings = [...skipped, ...stayingNotes(state, destination.number, skipped), ...(edited?.warnings ?? [])]
-  return { ...wanted, ...adopted, ...edited, warnings, keptInUndo: inUndo }
+  return { ...wanted, ...adopted, ...edited, warnings, keptInUndo: [...(wanted.keptInUndo ?? []), ...(inUndo ?? [])] }
 }
 
 function isValid(description: unknown): boolean {

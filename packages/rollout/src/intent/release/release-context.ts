@@ -184,7 +184,7 @@ export interface WantedRelease {
   readonly intent: ReleasePurpose
   /** Warnings found before planning; they become part of the plan. */
   readonly warnings?: readonly string[]
-  /** If the release is undone, these stand for the resources with their id and digest: Secrets with the values that others have set. */
+  /** If the release is undone, these stand for the resources with their id and digest: they have the values and replicas that others have set. */
   readonly keptInUndo?: readonly Resource[] | undefined
 }
 

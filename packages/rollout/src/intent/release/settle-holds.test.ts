@@ -21,6 +21,8 @@ const unreadyTwinOf = (pod: ObservedReplica): ObservedReplica => ({
 interface Situation {
   /** Whether an old pod serves beside the new one. */
   readonly hasOldPod?: boolean
+  /** Whether that pod is of a version before the previous release. */
+  readonly isOlder?: boolean
   /** Whether another old pod was not ready before the release. */
   readonly hadUnreadyPod?: boolean
   /** The component whose program migrates data. */
@@ -28,7 +30,7 @@ interface Situation {
 }
 
 /** Interrupts a deploy while the target holds its Deployment. A worker would have been replaced next. */
-async function interruptHeld({ hasOldPod = true, hadUnreadyPod = false, migrator }: Situation = {}) {
+async function interruptHeld({ hasOldPod = true, isOlder = false, hadUnreadyPod = false, migrator }: Situation = {}) {
   const { deploy, world, target } = simulate()
   const [old, next] = [deploymentOf('api', 1), deploymentOf('api', 2)]
   const releaseOf = (api: typeof old) => {
@@ -39,7 +41,8 @@ async function interruptHeld({ hasOldPod = true, hadUnreadyPod = false, migrator
   const description = stackOf({ api: serviceOf('api'), worker: serviceOf('worker') })
   await deploy(releaseOf(old), { description })
   const observe = world.observe.bind(world)
-  const oldPods = hasOldPod ? (observe().resources[0]?.replicas ?? []) : []
+  const pods = hasOldPod ? (observe().resources[0]?.replicas ?? []) : []
+  const oldPods = isOlder ? pods.map((pod) => ({ ...pod, digest: 'older' })) : pods
   const ended: string[] = []
   Object.assign(target, { probation: { end: async ({ id }: { id: string }) => ended.push(id) } })
   world.observe = () => ({
@@ -64,7 +67,7 @@ async function interruptHeld({ hasOldPod = true, hadUnreadyPod = false, migrator
   }
 }
 
-test.each<Situation>([{}, { hadUnreadyPod: true }, { migrator: 'worker' }])(
+test.each<Situation>([{}, { isOlder: true }, { hadUnreadyPod: true }, { migrator: 'worker' }])(
   'an interrupted release puts the old template of a held Deployment back: %j',
   async (situation) => {
     expect(await interruptHeld(situation)).toMatchObject({

@@ -53,7 +53,7 @@ async function putBack(
   const old = fallback?.release.rendered.resources.find((one) => one.id === id)
   const own = { ...plan, operations: plan.operations.filter((one) => one.resource === id) }
   const reason = whyNotPutBack({
-    hasOldPod: observed.replicas.some((one) => one.digest === old?.digest && serves(one)),
+    hasOldPod: old !== undefined && observed.replicas.some((one) => one.digest !== resource.digest && serves(one)),
     oldPodPasses: fault?.kind === 'check' && fault.component === resource.component,
     program: undoRisks({ ...run, plan: own, previous: fallback?.release }, []).program,
     breakingMigration: facts.breaking[0]?.component,

@@ -97,12 +97,14 @@ export async function recordRelease(
 /** Says how the plan of a recorded release runs. */
 export function settingsOf(run: ReleaseRun): RunSettings {
   const { plan, release, fallback, facts, removals } = run
+  // A change of single components does not answer for what an unfinished release has begun on others.
+  const isNamed = ({ component }: Operation) => plan.only?.includes(component) ?? true
   const isConfirmed = plan.ends === 'verified' && plan.refusals.length === 0
   return {
     stage: 'release',
     release,
     previous: lastDeployed(run.releases),
-    unfinished: run.unfinished,
+    unfinished: run.unfinished.map((one) => ({ ...one, operations: one.operations.filter(isNamed) })),
     endsChange: run.followsRestore,
     journal: facts.following(run.journal),
     backUp: backUpInRelease,

@@ -10,6 +10,8 @@ import type { TestPodOutages } from './test-pod-outages.ts'
 /** What the early checks of all workloads of a plan share. */
 export interface CourseContext {
   readonly run: VerifiedRun
+  /** Aborts only if the user interrupts the command. The signal of `run` also aborts after a failure. */
+  readonly interruption: AbortSignal
   readonly pending: PendingChanges
   readonly errors: FirstPodErrors
   readonly outages: TestPodOutages

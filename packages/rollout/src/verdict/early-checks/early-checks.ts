@@ -40,6 +40,7 @@ export class EarlyChecks implements AsyncDisposable {
   /** Resolves once the data of every database that has become ready is compared. */
   dataCompared: Promise<void> = Promise.resolve()
   readonly #run: VerifiedRun
+  readonly #interruption: AbortSignal
   readonly #stop = new AbortController()
   readonly #pending: PendingChanges
   readonly #stages: StageChecks
@@ -60,6 +61,7 @@ export class EarlyChecks implements AsyncDisposable {
     const hasRequests = isUpdate && hasTestRequests(plan.rendered, descriptionOf(run))
     this.#compares = hasRequests || (isUpdate && serviceRequests(descriptionOf(run)).length > 0)
     this.#run = { ...run, signal: AbortSignal.any([signal, lost, this.#stop.signal]) }
+    this.#interruption = signal
     this.#pending = new PendingChanges(run)
     this.data = new DataContinuity(this.#run)
     this.oldVersion = hasRequests && isDeploy(run) ? new OldVersionChecks(run) : undefined
@@ -158,6 +160,7 @@ export class EarlyChecks implements AsyncDisposable {
   #courseContext(): CourseContext {
     return {
       run: this.#run,
+      interruption: this.#interruption,
       pending: this.#pending,
       errors: this.errors,
       outages: this.outages,

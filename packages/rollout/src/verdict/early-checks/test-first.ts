@@ -4,6 +4,7 @@ import type { OperationTurn } from '../../run/run-plan.ts'
 import { descriptionOf, isDeploy, mayWait } from '../verified-run.ts'
 import type { ComparisonResult } from './compare-replicas.ts'
 import type { CourseContext } from './course-context.ts'
+import { endLeftTestPod } from './left-test-pod.ts'
 import { isReadinessGate } from './pending-changes.ts'
 import { postponementOf } from './postponement.ts'
 import { testEarlierVersion } from './rollback-test.ts'
@@ -22,16 +23,27 @@ export async function testFirst(
   deployment: Resource,
   turn: OperationTurn,
 ): Promise<ComparisonResult> {
-  const { pending, outages, requestsFor, hasOldVersionFailed } = course
+  const { interruption, pending, outages, requestsFor, hasOldVersionFailed } = course
   const run = { ...course.run, signal: turn.signal }
   const { target, plan, before, clock, emit } = run
   const { testPods } = target
+  if (testPods) await endLeftTestPod(run, deployment, { testPods, reportWait: turn.reportWait })
   const release = { rendered: plan.rendered, description: descriptionOf(run), intent: plan.intent }
   const gate = plan.operations.find((one) => one.resource === deployment.id && isReadinessGate(one))
   const tests = testPods && wantsTestPod(release, deployment, before) ? await requestsFor(deployment) : []
   if (!testPods || !gate || tests.length === 0 || !mayWait(run)) return { state: 'undecided' }
 
-  const context = { run, testPods, pending, outages, deployment, gate, tests, reportWait: turn.reportWait }
+  const context = {
+    run,
+    interruption,
+    testPods,
+    pending,
+    outages,
+    deployment,
+    gate,
+    tests,
+    reportWait: turn.reportWait,
+  }
   const say = (reason: string) =>
     emit({ type: 'route-progress', component: deployment.component, reason, atMs: clock.nowMs() })
   const untested = (reason: string) => {

@@ -60,6 +60,39 @@ describe('a test pod that breaks the old version at its start', () => {
   })
 })
 
+test.each(['Ctrl-C', 'kill'] as const)('neither a %s nor the next attempt cuts a slow start short', async (by) => {
+  let startsInterrupted = 0
+  for (let atCall = 20; atCall < 40; atCall++) {
+    const cluster = await startApi(works, {}, { readyAfterMs: 90_000 })
+    await cluster.deploy(2, { by, atCall })
+    startsInterrupted += cluster.started.length
+    await cluster.simulation.pause()
+    await cluster.deploy(2)
+    expect(cluster, `call ${atCall}`).toMatchObject({ cutShort: [], testPods: [], applies: ['api 2'] })
+  }
+  expect(startsInterrupted).toBeGreaterThan(5)
+})
+
+test('the deploy of another service neither ends a starting test pod, nor fails for its outage', async () => {
+  let leftPods = 0
+  for (let atCall = 20; atCall < 40; atCall++) {
+    let cluster: SimulatedCluster | undefined
+    const isMigrated = () => cluster?.started.some((name) => name.startsWith('api'))
+    cluster = await SimulatedCluster.start({
+      services: { api: { checks: [{ get: '/' }] }, web: {} },
+      statusOf: ({ component, version }) => (component === 'api' && version === 1 && isMigrated() ? 500 : 200),
+      bodyOf: (component, version) => (component === 'api' && version === 2 ? { readyAfterMs: 200_000 } : {}),
+    })
+    await cluster.deploy(2, { by: 'kill', atCall })
+    if (!isMigrated()) continue
+    leftPods++
+    await cluster.simulation.pause()
+    expect(await cluster.deployOnly('web', 3), `call ${atCall}`).toMatchObject({ state: 'deployed' })
+    expect(cluster.cutShort, `call ${atCall}`).toEqual([])
+  }
+  expect(leftPods).toBeGreaterThan(2)
+})
+
 test('a version that answers 500 is never applied, and the log of its test pod is the evidence', async () => {
   const cluster = await startApi(failing('api'))
   const cause = {

@@ -16,6 +16,7 @@ import type { FailedResult } from '../final-checks/final-check.ts'
 import { isEvicted } from '../replicas/evictions.ts'
 import type { VerifiedRun } from '../verified-run.ts'
 import { compareReplicas } from './compare-replicas.ts'
+import { mayBeMigrating } from './left-test-pod.ts'
 import { findNewErrors } from './outdated-version.ts'
 import type { PendingChanges } from './pending-changes.ts'
 import { slowStartMsOf } from './replica-patience.ts'
@@ -24,6 +25,7 @@ import { newVersion, observeWorkload, oldVersionAmong, type VersionPair } from '
 
 export interface TestPodContext {
   readonly run: VerifiedRun
+  readonly interruption: AbortSignal
   readonly testPods: TestPods
   readonly pending: PendingChanges
   readonly outages: TestPodOutages
@@ -73,7 +75,7 @@ export async function runTestPod(context: TestPodContext): Promise<TestPodResult
   if (started.state !== 'started') return started
   const { name } = started
   const result = await test(context, name).catch(async (error: unknown) => {
-    const passed = signal.aborted && (await finishDuringOutage({ ...context, run: { ...run, signal: lockLost } }, name))
+    const passed = signal.aborted && (await finishAfterEnd({ ...context, run: { ...run, signal: lockLost } }, name))
     if (!passed) throw error
     return passed
   })
@@ -90,11 +92,16 @@ async function test(context: TestPodContext, name: string): Promise<TestPodResul
 }
 
 /**
- * Goes on with the test of a release that is ending, if the old version has begun to fail: the test pod may be the only one that
- * works. Returns a result only if that is so.
+ * Goes on with the test of a release that is ending. An interruption lets the pod finish its start, as a rollout would. If the old
+ * version has begun to fail, the test pod may be the only one that works. Returns a result only if that is so.
  */
-async function finishDuringOutage(context: TestPodContext, name: string): Promise<TestPodResult | undefined> {
-  const { run, deployment, tests, reportWait } = context
+async function finishAfterEnd(context: TestPodContext, name: string): Promise<TestPodResult | undefined> {
+  const { run, interruption, deployment, tests, reportWait } = context
+  if (interruption.aborted && mayBeMigrating((await observeWorkload(run, deployment.id))?.testPod)) {
+    const reason = `the test pod ${name} may be migrating data, so it finishes its start; a second signal leaves it running`
+    run.emit({ type: 'route-progress', component: deployment.component, reason, atMs: run.clock.nowMs() })
+    if (await awaitStart(context, name)) return undefined
+  }
   const task = async (signal: AbortSignal) => {
     const looking = { ...run, signal }
     const old = oldVersionAmong(looking, deployment.id, (await observeWorkload(looking, deployment.id))?.replicas)
