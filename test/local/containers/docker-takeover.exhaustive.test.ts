@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { globSync, readFileSync, statSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { beforeEach, expect, test } from 'vitest'
 import { nodeImage } from '../../support/edits/system.ts'
 import { engineOf, requireCompose } from '../../support/harness/docker-engine.ts'
@@ -80,6 +80,29 @@ test('after a takeover, the old logs and files are saved, and the commands of co
   await place.done(['down', '--yes'])
   shop.compose('up', '--detach')
   expect(shop.inside('db', 'cat /data/rows')).toBe('precious')
+})
+
+test('a deploy restores the tag that a prune has taken, and refuses another PGDATA', async () => {
+  await using place = await Place.make()
+  const image = `postgres:${basename(place.directory).toLowerCase()}`
+  engineOf(place).docker('tag', nodeImage, image)
+  const store = { ...service, image, volumes: ['/var/lib/postgresql/data'] }
+  using shop = startShop(place, { store })
+  await shop.takeOver()
+  const { services } = JSON.parse(place.read('compose.yaml'))
+  const planWith = (PGDATA: string) => {
+    place.write(
+      'compose.yaml',
+      JSON.stringify({ services: { ...services, store: { ...store, environment: { PGDATA } } } }),
+    )
+    return shop.windlass('plan')
+  }
+
+  shop.docker('rmi', image)
+  await place.done(['deploy'])
+  expect(shop.docker('images', '--quiet', image)).not.toBe('')
+  expect(await planWith('/var/lib/postgresql/data/')).toMatch(/^0 /)
+  expect(await planWith('/var/lib/postgresql/data/new')).toMatch(/^1 .*store would get another PGDATA/s)
 })
 
 test('an old container stays if no successor mounts its volume', async () => {

@@ -8,7 +8,7 @@ import type { Resource } from '@windlass/target/resource'
 import { z } from 'zod'
 import { type CodeVersion, contentOf, type Manifest } from '../code/manifest.ts'
 import type { Home } from '../files/home.ts'
-import { buildImage, pullImage } from '../processes/container-images.ts'
+import { buildImage, imageIdOf, pullImage } from '../processes/container-images.ts'
 import { askRuntime, type ContainerRuntime, findContainerRuntime } from '../processes/container-runtime.ts'
 import { readDesiredSets } from '../state/desired-set.ts'
 import type { HiddenValues } from '../state/hidden-values.ts'
@@ -65,7 +65,8 @@ export async function prepareProjects(options: PrepareOptions): Promise<Prepared
     )
   }
   refuseMissing(runtime, read)
-  const images = prepareImages(runtime, read, options)
+  const inUse = [...running.values()].flatMap(({ container }) => container?.compose ?? [])
+  const images = prepareImages(runtime, read, { ...options, inUse })
   const containers = new Map<string, ComposeContainer>()
   const mounted: PreparedProjects['mounted'][number][] = []
   for (const [name, container] of described) {
@@ -138,7 +139,7 @@ interface ImageFacts {
 function prepareImages(
   runtime: ContainerRuntime,
   containers: readonly ComposeContainer[],
-  { home, values, environment, isPlanned }: PrepareOptions,
+  { home, values, environment, isPlanned, inUse }: PrepareOptions & { readonly inUse: readonly ComposeContainer[] },
 ): ReadonlyMap<ComposeContainer, ImageFacts | undefined> {
   const built = new Map<string, string>()
   const finished = new Map<string, string>()
@@ -159,9 +160,17 @@ function prepareImages(
     if (!isPlanned) askRuntime(runtime, ['tag', id, image])
   }
   const facts = new Map<string, ImageFacts | undefined>()
+  // `prune --all` takes all tags but one from an image in use. A download might bring another version.
+  const untaggedIdOf = (image: string) => {
+    const id = inUse.find((one) => one.image === image)?.imageId
+    if (id === undefined || imageIdOf(runtime, image) !== undefined || !imageIdOf(runtime, id)) return undefined
+    if (!isPlanned) askRuntime(runtime, ['tag', id, image])
+    return id
+  }
   const factsOf = (container: ComposeContainer) => {
     const { image, pull, options } = container
-    const reference = built.get(keyOf(container)) ?? built.get(image) ?? image
+    const reference =
+      built.get(keyOf(container)) ?? built.get(image) ?? (pull === 'always' ? undefined : untaggedIdOf(image)) ?? image
     if (facts.has(reference)) return facts.get(reference)
     if (reference === image)
       pullImage(runtime, image, { pull, options: options.filter((one) => one.startsWith('--platform=')) })

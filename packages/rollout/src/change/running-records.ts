@@ -1,4 +1,5 @@
 import { mayFail } from '@windlass/errors/may-fail'
+import { hasCondition } from '@windlass/target/condition'
 import { updateBaseline } from '../gates/baseline-record.ts'
 import { recordPasses } from '../records/breaking-migration.ts'
 import type { Verdict } from '../records/verdict-schema.ts'
@@ -45,8 +46,11 @@ export class RunningRecords {
 
 /** Warns about stopped signers that another tool has started. The change then removes their stops from the record. */
 export function overriddenStopWarnings({ stops = [], observation }: ChangeFacts['situation']): readonly string[] {
+  const replicas = observation.resources.flatMap((one) => one.replicas)
+  const resuming = replicas.filter((one) => hasCondition(one, 'resuming')).map(({ name }) => name)
   return stops
     .filter((stop) => stop.by !== 'key-guard' && stopState(stop, observation) === 'overridden')
+    .filter(({ name }) => !resuming.includes(name))
     .map(overriddenInWords)
 }
 

@@ -1,9 +1,12 @@
 import { isDeepStrictEqual } from 'node:util'
 import { variableOfKey } from '@windlass/interfaces/process-environment'
 import { maySign } from '@windlass/interfaces/signing'
+import { isDatabaseImage } from '@windlass/stack/database-images'
 import { type StoredComponent, storedStack } from '@windlass/stack/stored-stack'
 import { type Claim, claimsInWords, type Holder, movedMountPoint } from '@windlass/target/claim'
 import type { DescribedRelease } from '@windlass/target/holders-of'
+import { processBody } from '@windlass/target/resource-body'
+import { isProcessSet } from '@windlass/target/resource-id'
 import { lastDeployed } from '../../records/history.ts'
 import {
   dataExcept,
@@ -33,6 +36,7 @@ export function findEmptyStarts(situation: Situation, wanted: DescribedRelease):
         ...leftBuild(holder, situation),
         ...droppedMount(holder, situation),
         ...movedMount(holder, situation),
+        ...movedCluster(holder, situation, wanted),
       ]
       const isReplaceable = hasReplaceableData(holder.component, components)
       return losses.map((loss) => ({ ...loss, holder, isHarmless: isReplaceable || loss.isHarmless === true }))
@@ -163,6 +167,27 @@ function movedMount(holder: Holder, { deployed }: Situation): readonly Loss[] {
       remedy: 'Keep the former path, unless the program looks for its data at the new one.',
     },
   ]
+}
+
+/** The official image of PostgreSQL creates a new database wherever PGDATA points. */
+function movedCluster(holder: Holder, { releases = [] }: Situation, wanted: DescribedRelease): readonly Loss[] {
+  const [from, to] = [lastDeployed(releases), wanted].map((release) => pgdataOf(holder, release))
+  if (from === undefined || to === undefined || from === to) return []
+  return [
+    {
+      why: `${holder.name} would get another PGDATA, so it may start empty`,
+      remedy: 'Keep the former value, unless you have moved the files.',
+    },
+  ]
+}
+
+/** Returns the PGDATA of a compose service, which is empty for the default of the image. */
+function pgdataOf({ name, resource }: Holder, release: DescribedRelease | undefined): string | undefined {
+  if (!isProcessSet(resource)) return undefined
+  const { replicas = [] } = processBody(release?.rendered.resources.find(({ id }) => id === resource)?.body)
+  const container = replicas.find(({ compose }) => compose?.service === name)?.compose
+  if (container === undefined || !isDatabaseImage(container.image)) return undefined
+  return (container.variables['PGDATA'] ?? '').replace(/^\/var\/lib\/postgresql\/(data|\d+\/docker)\/?$|\/$/, '')
 }
 
 /** Whether a component gets its data back by itself, or is a development chain. Nodes of other clients sync from their network. */
