@@ -1,8 +1,13 @@
+import { once } from 'node:events'
 import { readdirSync, readlinkSync, rmSync, watch } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import { expect, type TestContext, test } from 'vitest'
 import { testSeed } from '../../packages/interfaces/testing/generated-inputs.ts'
+import { defaultProbing } from '../../packages/local/src/state/desired-set.ts'
+import { watchHealth } from '../../packages/local/src/supervisor/watch-health.ts'
 import { backupIn, requirePrograms } from '../support/harness/backed-up-place.ts'
 import { replicaProcesses, supervisorProcess } from '../support/harness/home-processes.ts'
 import { Place } from '../support/harness/place.ts'
@@ -99,7 +104,7 @@ test.for(['log', 'data'] as const)(
     const { disk, place, windlass, answer } = await startOnSmallDisk(context)
     disk.fill(8 * 2 ** 20)
     place.write('api/main.js', loggingServer('two', floods[kind]))
-    expect(await windlass('deploy --observe 8')).toMatch(/^3 .*it has filled the disk/s)
+    expect(await windlass('deploy --observe 8')).toMatch(/^3 .*(it has|its log would have) filled the disk/s)
     expect(await answer()).toBe('one')
     if (kind === 'log') expect(disk.freeBytes).toBeGreaterThan(6 * 2 ** 20)
   },
@@ -113,6 +118,99 @@ test('a release that fills the disk later is rolled back while it takes every fr
   await expect.poll(() => disk.freeBytes).toBe(0)
   await done('rollback --yes')
   expect(await answer()).toBe('one')
+})
+
+test('a log that grows steadily never takes the last space, and fails its release, also one that ran before', async (context) => {
+  const { disk, place, windlass, done, answer } = await startOnSmallDisk(context)
+  const flood = `setInterval(() => console.error('retry\\n'.repeat(10_000)), 20)`
+  place.write('api/main.js', loggingServer('two', flood))
+  await done('deploy')
+  await done('rollback --yes')
+  disk.fill(8 * 2 ** 20)
+  let leastBytes = disk.freeBytes
+  const meter = setInterval(() => {
+    leastBytes = Math.min(leastBytes, disk.freeBytes)
+  }, 10)
+  const output = await windlass('deploy --observe 12').finally(() => clearInterval(meter))
+  expect(output).toMatch(/^3 .*its log would have filled the disk/s)
+  expect(leastBytes).toBeGreaterThan(2 ** 20)
+  expect(await answer()).toBe('one')
+})
+
+function spendReserve(place: Place, keptPieces = 0): void {
+  const reserve = join(place.home, 'supervisor/.reserve')
+  for (const piece of readdirSync(reserve).slice(keptPieces)) rmSync(join(reserve, piece))
+}
+
+test.for([
+  { command: 'stop api', lacks: 'inodes', recovery: ['start api'] },
+  { command: 'down --yes', lacks: 'bytes', recovery: ['down --yes', 'up --detach'] },
+])('$command ends the programs without a reserve and without $lacks', async ({ command, lacks, recovery }, context) => {
+  const { disk, place, windlass, done, answer } = await startOnSmallDisk(context)
+  expect(await answer()).toBe('one')
+  spendReserve(place)
+  disk.fill()
+  if (lacks === 'inodes') disk.fillInodes()
+  expect(await windlass(command)).toMatch(/^0 .*stopped api-0.*the history does not record/s)
+  expect(await answer()).toBe('no answer')
+  disk.free()
+  await expect.poll(() => place.read('home/status/processes%2Fapi.json')).toContain('StoppedByUser')
+  expect(await answer()).toBe('no answer')
+  for (const line of recovery) await done(line)
+  expect(await answer()).toBe('one')
+})
+
+test('a deploy leaves the rest of the reserve to a rollback', async (context) => {
+  const { disk, place, windlass, done, answer } = await startOnSmallDisk(context)
+  place.write('api/main.js', loggingServer('two'))
+  await done('deploy')
+  spendReserve(place, 64)
+  disk.fill()
+  place.write('api/main.js', loggingServer('three'))
+  expect(await windlass('deploy')).toMatch(/^1 .*the disk is full.*kept for/s)
+  await done('rollback --yes')
+  expect(await answer()).toBe('one')
+})
+
+test('on a full disk, `up`, `status` and `logs` name the disk as the cause of a crash', async (context) => {
+  const { disk, place, windlass, done } = await startOnSmallDisk(context)
+  const { rpc, p2p, metrics } = place.ports
+  const consensus = { blockTimeSeconds: 1, initialDifficultyHexDigits: 1 }
+  const node = { kind: 'chain', replicas: 1, ports: { rpc, p2p, ws: rpc + 1, metrics }, consensus }
+  programProject(place).describe({ pod: { drainSeconds: 1 } }, { node })
+  await done('deploy')
+  await done('down --yes')
+  disk.fill()
+  const output = await windlass('up --detach')
+  expect(output).toMatch(/node-0 crashes on a full disk.*the disk is full: free some space/s)
+  const status = await windlass('status')
+  expect(status).toContain('node-0 crashes on a full disk')
+  expect(output + status).not.toMatch(/resync|printed nothing|--previous/)
+  expect(await windlass('logs node')).toContain('is full, so new log lines are lost')
+})
+
+test('a failing probe restarts a process only once the disk has room', async (context) => {
+  using disk = new SmallDisk(context, 4)
+  disk.fill()
+  let probes = 0
+  await using server = createServer((_, response) => {
+    if (++probes === 40) disk.free()
+    response.writeHead(probes <= 2 ? 200 : 503).end()
+  }).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const reason = await watchHealth({
+    care: {
+      probes: { live: { port: 'http', path: '/' } },
+      probing: { ...defaultProbing, readyIntervalMs: 1, startingIntervalMs: 1, failedLiveProbes: 3 },
+      restart: { policy: 'always', budget: 3, windowMs: 60_000 },
+    },
+    ports: { http: (server.address() as AddressInfo).port },
+    directories: [disk.path],
+    signal: context.signal,
+    onFinding: () => undefined,
+  })
+  expect(reason).toContain('failed 3 times')
+  expect(probes).toBeGreaterThan(40)
 })
 
 test('a release is not blamed for a disk that something else fills', async (context) => {
@@ -190,8 +288,7 @@ test('a signer starts on a full disk only while the reserve can store its guard'
       .catch(() => 'no answer')
 
   // Three pieces are enough to report the state, but too few for a signer.
-  const reserve = join(place.home, 'supervisor/.reserve')
-  for (const piece of readdirSync(reserve).slice(3)) rmSync(join(reserve, piece))
+  spendReserve(place, 3)
   disk.fill()
   kill(replicaProcesses(place.home)['node-0'])
   await expect.poll(() => windlass('status')).toContain('the guard of its key cannot be stored')

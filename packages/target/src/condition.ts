@@ -31,6 +31,7 @@ export type Condition =
       readonly kind: 'crashed'
       readonly phase: 'waiting' | 'retrying' | 'looping'
       readonly isOutOfMemory?: true
+      readonly isDiskFull?: true
       /** Whether it is a migration that a power cut has ended. */
       readonly isInterrupted?: true
     }

@@ -45,6 +45,11 @@ export function hasRoomForRecords(root: string): boolean {
   return !isDiskFull(root) || heldBytes(reserveOf(root)) >= 4 * pieceBytes
 }
 
+/** The share of its reserve that a home has left on a full disk. It is 1 while the disk has room. */
+export function reserveShare(root: string): number {
+  return isDiskFull(root) ? heldBytes(reserveOf(root)) / reserveBytes : 1
+}
+
 /** Creates or completes the reserve of a home, as far as that leaves as much space again to the programs. */
 export function keepReserve(root: string): void {
   const reserve = reserveOf(root)

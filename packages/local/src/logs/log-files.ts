@@ -2,7 +2,7 @@ import { appendFileSync, renameSync, statSync, truncateSync, writeFileSync } fro
 import { join } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
 import { ifPresent, listFiles } from '../files/atomic-file.ts'
-import { freeBytesAt, fullDiskBytes, isDiskFull, withRoom } from '../files/disk-reserve.ts'
+import { freeBytesAt, isDiskFull, withRoom } from '../files/disk-reserve.ts'
 import { ifReadable } from '../files/file-facts.ts'
 import { type Home, supervisorLogOf } from '../files/home.ts'
 import { runCommandSync } from '../run-command.ts'
@@ -15,6 +15,8 @@ const mostParts = 30
 const roomBytes = 32 * 2 ** 20
 const partBytes = 2 ** 20
 const keptEndBytes = 2 ** 18
+/** Logs leave this much of the disk to the data of the programs. */
+const keptFreeBytes = 16 * 2 ** 20
 
 /** A finished log file: a whole run, or one part of a run with much output. */
 export interface LogPart {
@@ -80,7 +82,7 @@ function endLastLine(live: string): void {
 export function rotateBySize(home: Home, replica: string, run: number, maxBytes: number): void {
   const live = logPathOf(home, replica)
   if (Math.max(sizeOf(live), sizeOf(timesPathOf(live))) <= maxBytes) return
-  if (freeBytesAt(home.logs) < sizeOf(live) + fullDiskBytes) {
+  if (freeBytesAt(home.logs) < sizeOf(live) + keptFreeBytes) {
     keepEnd(live)
     return
   }
@@ -100,12 +102,21 @@ export function rotateBySize(home: Home, replica: string, run: number, maxBytes:
   )
 }
 
+export const lacksRoomForLogs = (path: string) => freeBytesAt(path) < keptFreeBytes
+
+/** Cuts a log down to its end if the disk is nearly full. Returns the number of bytes that were dropped. */
+export function cutForRoom(live: string): number {
+  const sizeBytes = sizeOf(live)
+  if (sizeBytes <= partBytes || !lacksRoomForLogs(live)) return 0
+  keepEnd(live)
+  return sizeBytes - keptEndBytes
+}
+
 /** Gives back the space of a run that has ended on a full disk. Its last lines stay. */
 export function shrinkOnFullDisk(home: Home, replica: string, run: number): void {
   if (!isDiskFull(home.logs)) return
   for (const part of logPartsOf(home, replica)) if (part.run === run) deletePart(part)
-  const live = logPathOf(home, replica)
-  if (sizeOf(live) > partBytes) keepEnd(live)
+  cutForRoom(logPathOf(home, replica))
 }
 
 function keepEnd(live: string): void {

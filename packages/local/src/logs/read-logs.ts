@@ -6,7 +6,7 @@ import { readDesiredSets } from '../state/desired-set.ts'
 import { readSetStatuses } from '../state/set-status.ts'
 import { swapOrdinal } from '../state/side-by-side.ts'
 import { readRange, sizeOf } from './file-ranges.ts'
-import { compareParts, type LogPart, logPartsOf, logPathOf } from './log-files.ts'
+import { compareParts, type LogPart, lacksRoomForLogs, logPartsOf, logPathOf } from './log-files.ts'
 import { filesOfRun, lastTimedLines } from './tail-log.ts'
 import { LineSplitter, type TimedLine } from './timed-lines.ts'
 
@@ -103,6 +103,8 @@ export class LogCursor {
       // After a rotation, the new part holds the file that was being read, or the start of that file.
       const part = logPartsOf(this.#home, this.#replica).find((one) => compareParts(one, this.#finished) > 0)
       const path = part?.path ?? logPathOf(this.#home, this.#replica)
+      // A log that is cut for lack of room leaves no part.
+      if (part === undefined && lacksRoomForLogs(path)) this.#offset = Math.min(this.#offset, sizeOf(path))
       const startBytes = this.#offset
       const bytes = readRange(path, startBytes, chunkBytes)
       this.#offset += bytes.length

@@ -1,10 +1,10 @@
-import { existsSync } from 'node:fs'
+import { existsSync, renameSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
 import type { KeptStop } from '@windlass/target/target'
 import { z } from 'zod'
 import { writeFileAtomic } from '../files/atomic-file.ts'
-import { fileAt } from '../files/file-facts.ts'
+import { fileAt, ifReadable } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
 import { defineFile } from '../files/record-file.ts'
 import type { DesiredReplica } from './desired-set.ts'
@@ -28,6 +28,25 @@ type Author = 'windlass' | 'engine' | 'key-guard' | 'boot-guard'
 export function recordStop(home: Home, replica: string, by: Author = 'windlass'): void {
   stopFile.write(recordOf(home, replica), { version: 1, by })
   deleteOwn(outsideStartOf(home, replica))
+}
+
+/**
+ * Marks a replica as stopped, if necessary with an empty file, which takes no space. Without a free inode, one of the `expendable`
+ * files becomes the mark. Returns whether the replica has a mark.
+ */
+export function markStopWithoutRoom(home: Home, replica: string, expendable: readonly string[]): boolean {
+  const mark = recordOf(home, replica)
+  if (!isStopped(home, replica)) ifReadable(() => recordStop(home, replica))
+  ifReadable(() => writeFileSync(mark, '', { flag: 'wx', mode: 0o600 }))
+  for (const path of expendable) {
+    if (isStopped(home, replica)) break
+    ifReadable(() => {
+      renameSync(path, mark)
+      truncateSync(mark)
+    })
+  }
+  deleteOwn(outsideStartOf(home, replica))
+  return isStopped(home, replica)
 }
 
 export function forgetStop(home: Home, replica: string): void {

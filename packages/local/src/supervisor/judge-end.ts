@@ -26,6 +26,7 @@ export const interrupted = {
 
 /** Why a new version is stopped while its release runs. A restart would only fill the disk again. */
 export const filledDisk = 'it has filled the disk'
+export const floodedLog = 'its log would have filled the disk'
 
 const endedWellHint = ' (a service must stay in the foreground, also when its input is closed, as it is here)'
 const firstRestMs = 250
@@ -66,7 +67,7 @@ export function judgeEnd(options: {
   const loops = exit.endedAtMs - exit.startedAtMs < windowMs ? (options.loops ?? 0) : 0
   const isTriedAgain = policy === 'always' && budget > 0
   const again = isTriedAgain ? `; it is tried again in ${loopRestMs / 1_000} s` : ''
-  if (loops > 0 || (unwell === filledDisk && isTriedAgain))
+  if (loops > 0 || ((unwell === filledDisk || unwell === floodedLog) && isTriedAgain))
     return { finding: { state: 'failed', reason: 'CrashLoop', detail: `${what}${again}` }, restMs: loopRestMs }
   if (count > budget) {
     const times = count === 1 ? 'once' : `${count} times`

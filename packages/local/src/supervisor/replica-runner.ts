@@ -280,7 +280,8 @@ export class ReplicaRunner {
     })
     const checks = containerChecks(this.#context.home, wanted, { signal, onFinding })
     const mask = (text: string) => maskSecrets(this.#context.home, text)
-    void watchHealth({ care, ports: launch.ports, mask, ...checks, signal, onFinding }).then((unwell) =>
+    const directories = [this.#context.home.root, launch.dataDirectory]
+    void watchHealth({ care, ports: launch.ports, directories, mask, ...checks, signal, onFinding }).then((unwell) =>
       this.#endRun(run, unwell),
     )
   }

@@ -58,8 +58,10 @@ export async function startProcess({ launch, program, inherited, logPath, onStar
   })
   // A child that has already ended is a zombie until its exit event, so its start time can no longer be read.
   const identity = identifyProcess(child.pid) ?? { pid: child.pid, started: 'ended at once' }
-  const handle = { identity, ended, relayed, freeAtStartBytes }
-  void recordTimes(logPath, untilLogged(handle), true)
+  const handle = { identity, ended, relayed, freeAtStartBytes, droppedLogBytes: 0 }
+  void recordTimes(logPath, untilLogged(handle), true, (bytes) => {
+    handle.droppedLogBytes += bytes
+  })
   onStarted(handle, launchedAtMs)
 }
 

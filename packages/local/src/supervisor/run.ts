@@ -16,6 +16,8 @@ export interface ProcessHandle {
   readonly relayed: Promise<void>
   /** The free space on the disk of the home; unknown for a process that another supervisor started. */
   readonly freeAtStartBytes?: number
+  /** How much of its log was dropped for lack of room. */
+  droppedLogBytes?: number
   /** Whether it had already ended when this supervisor started. */
   readonly hasEndedUnseen?: boolean
 }

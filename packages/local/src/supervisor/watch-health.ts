@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Readiness } from '@windlass/target/observation'
+import { isDiskFull } from '../files/disk-reserve.ts'
 import { type ProbeResult, probe } from '../launch/probe.ts'
 import type { Care, ProcessProbe } from '../state/desired-set.ts'
 
@@ -21,6 +22,8 @@ export interface WatchHealthOptions {
   readonly objection?: (() => Promise<string | undefined>) | undefined
   /** Watches a container that has a command as its probe. */
   readonly watchCommand?: (() => Promise<never>) | undefined
+  /** The directories that the process writes to. While the disk of one is full, a restart cannot help, and may fail. */
+  readonly directories?: readonly string[]
   /** Hides the secrets in the answer to a probe. */
   readonly mask?: (text: string) => string
   readonly signal: AbortSignal
@@ -99,7 +102,7 @@ async function untilDead(options: WatchHealthOptions): Promise<string> {
     const judged: ProbeResult = ready ? answer : await confirmed(answer, options)
 
     if (live.state === 'pass') alive = true
-    deadLooks = live.state === 'pass' ? 0 : deadLooks + 1
+    deadLooks = live.state === 'pass' || options.directories?.some(isDiskFull) ? 0 : deadLooks + 1
     if (alive && live.state !== 'pass' && deadLooks >= probing.failedLiveProbes) {
       return `its live probe failed ${deadLooks} times in a row: ${live.detail}`
     }

@@ -12,6 +12,7 @@ import {
 import { maskSecrets } from '../code/mask-secrets.ts'
 import { predecessorKilledAtMs } from '../compose/predecessors.ts'
 import { directoryChanges } from '../files/directory-changes.ts'
+import { isDiskFull } from '../files/disk-reserve.ts'
 import { ensureHome, type Home } from '../files/home.ts'
 import { probe } from '../launch/probe.ts'
 import { isFrozen, measuredProcess } from '../processes/containers.ts'
@@ -105,7 +106,7 @@ async function observeReplica(view: ReplicaView): Promise<ObservedReplica> {
   const measured = seen?.process ? measuredProcess(seen.process.pid, wanted?.launch.container) : undefined
   // How the run before the current one ended, unless it was stopped for a change.
   const exit = seen?.exits.findLast(({ cause }) => cause !== 'stopped')
-  const readiness = withRuns(await readinessOf(view), view)
+  const readiness = withFullDisk(withRuns(await readinessOf(view), view), view.home)
   const isDown = readiness.state === 'failed' || readiness.reason === stoppedReason
   const lostData = wanted && isDown ? await lostDataOf(view.home, wanted) : []
   const editedFiles = editedSettings(view.home, seen)
@@ -138,6 +139,12 @@ function lastKillMs({ wanted, seen }: ReplicaView): number | undefined {
   const ownMs = stop?.signal === 'SIGKILL' || stop?.code === 137 ? stop.endedAtMs : undefined
   const takeoverMs = wanted?.launch.container?.compose && predecessorKilledAtMs(wanted.launch.dataDirectory)
   return takeoverMs === undefined ? ownMs : Math.max(takeoverMs, ownMs ?? 0)
+}
+
+function withFullDisk(readiness: Readiness, home: Home): Readiness {
+  const { condition } = readiness
+  if (condition.kind !== 'crashed' || !isDiskFull(home.root)) return readiness
+  return { ...readiness, condition: { ...condition, isDiskFull: true } }
 }
 
 /** Adds whether a scheduled job has run since its revision changed, and a failure from before that. */
@@ -173,7 +180,9 @@ async function readinessOf(view: ReplicaView): Promise<Readiness> {
 
 /** Says what keeps a desired replica from running, once its process has ended. */
 function stopOf({ home, wanted, seen }: ReplicaView): 'vote-guard' | 'doppelganger' | 'user' | undefined {
-  if (!wanted || (seen?.process && isOfThisBoot(seen.process))) return undefined
+  // On a full disk the supervisor may be unable to write that it has ended.
+  const hasProcess = seen?.process && (isDiskFull(home.root) ? isRunning : isOfThisBoot)(seen.process)
+  if (!wanted || hasProcess) return undefined
   if (isHeldByVoteGuard(home, wanted.name)) return 'vote-guard'
   if (hasFoundDoppelganger(wanted)) return 'doppelganger'
   return isStopped(home, wanted.name) ? 'user' : undefined

@@ -1,7 +1,7 @@
 import { mayFail } from '@windlass/errors/may-fail'
 import { listed } from '@windlass/facts/node-finding'
 import { blocksInWords, contradictedBlocksIn, copyNames } from '@windlass/interfaces/block-removal'
-import { awaitsKeyCheck, isHeldForVotes } from '@windlass/target/condition'
+import { awaitsKeyCheck, crashOf, isHeldForVotes } from '@windlass/target/condition'
 import type { ChangeContext } from '../change/change-context.ts'
 import { correction, repetition } from '../change/checked-advice.ts'
 import type { Ending, ProposedStep } from '../change/intent.ts'
@@ -89,6 +89,9 @@ async function repairsOf(
   const { evidence } = ending.result
   const { finalState } = ending
   if (evidence === undefined) return []
+  const replicas = finalState?.observation.resources.flatMap((resource) => resource.replicas) ?? []
+  if (replicas.some((replica) => crashOf(replica)?.isDiskFull))
+    return [{ kind: 'person', task: 'the disk is full: free some space on it', afterwards: intent.command }]
   const stopped = stoppedNeed(evidence.failure.resource, wanted.rendered, evidence.observation)
   if (stopped) {
     const task = `it needs ${stopped}, which is stopped: start that with \`windlass start ${stopped}\``

@@ -17,15 +17,15 @@ import { openRunningTarget, type RunningFlags } from '../load/running-release.ts
 import { releasedStack } from '../load/wanted-stack.ts'
 import { agrees } from '../operate/agrees.ts'
 import { removeStack } from '../operate/remove-stack.ts'
+import { stopEvenOnFullDisk } from '../operate/stop-on-full-disk.ts'
 import { startLine } from '../reporters/outcome-lines.ts'
 import { sayWarningLines } from '../reporters/warning-lines.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 
+type DownFlags = RunningFlags & { readonly yes: boolean; readonly volumes: boolean; readonly leave?: boolean }
+
 /** Drains and stops the release, but only after confirmation. Keeps the data unless `volumes` is set. */
-export async function down(
-  options: RunningFlags & { readonly yes: boolean; readonly volumes: boolean; readonly leave?: boolean },
-  context: CommandContext,
-): Promise<CommandResult> {
+export async function down(options: DownFlags, context: CommandContext): Promise<CommandResult> {
   if (options.leave) return (await import('../adopt/leave.ts')).leave(options, context)
   await using target = await openRunningTarget({ ...options, deletesData: options.volumes }, context, 'down')
   if (options.volumes && target.place === undefined) await refuseDeletingExternals(target.records, context)
@@ -35,6 +35,19 @@ export async function down(
     : 'Stop everything? Data is kept.'
   if (!(await agrees(question, options.yes, context)))
     return { exitCode: exitCode.failed, data: { state: 'declined' }, lines: ['nothing was changed'] }
+  const { windlass } = commandWords(options, undefined, context)
+  const again = windlass(options.volumes ? 'down --volumes' : 'down')
+  const sequel = `They stay stopped, also after a reboot. Free some space, then run \`${again}\` to finish, or \`${windlass('start')}\` to start them.`
+  const undone = options.volumes ? 'The data was not deleted.' : undefined
+  const recorded = () => removeRecorded(options, target, context)
+  return await stopEvenOnFullDisk({ target, recorded, sequel, undone }, context)
+}
+
+async function removeRecorded(
+  options: DownFlags,
+  target: OpenedTarget,
+  context: CommandContext,
+): Promise<CommandResult> {
   const signal = context.interruption.drain
   const volumes = options.volumes ? 'delete' : 'keep'
   const environment = options.env ?? defaultEnvironment

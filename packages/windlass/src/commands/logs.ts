@@ -2,6 +2,7 @@ import { EventEmitter, on } from 'node:events'
 import { CodedError } from '@windlass/errors/coded-error'
 import { mayFail } from '@windlass/errors/may-fail'
 import { timedLogText } from '@windlass/interfaces/log-text'
+import { isDiskFull } from '@windlass/local/disk-reserve'
 import type { ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import type { LogLine } from '@windlass/target/target'
 import { commandNameOf, findWorkload } from '@windlass/target/workload-names'
@@ -31,6 +32,8 @@ export async function logs(
   const unwanted = AbortSignal.any([context.interruption.drain, stdout.abandoned])
   const observation = await target.observe({ signal: unwanted })
   if (observation.resources.length === 0) context.terminal.stderr.write(`${nothingRuns}\n`)
+  if (target.keptLogs && isDiskFull(context.home))
+    context.terminal.stderr.write(`The disk of ${context.home} is full, so new log lines are lost.\n`)
   const stopped = (target.keptLogs?.() ?? []).map(({ component, ...replica }) => ({ component, replicas: [replica] }))
   const names = options.component.length > 0 ? options.component : [undefined]
   const sources = names.map((name) => sourceNamed(name, observation.resources, stopped))

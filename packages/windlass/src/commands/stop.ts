@@ -8,10 +8,12 @@ import { commandWords } from '../load/command-words.ts'
 import { openRunningTarget, type RunningFlags } from '../load/running-release.ts'
 import { actionResult, throwFailure, withOutcome } from '../operate/action-result.ts'
 import { procedureOf } from '../operate/procedure.ts'
+import { stopEvenOnFullDisk } from '../operate/stop-on-full-disk.ts'
 import { servingLine, startLine } from '../reporters/outcome-lines.ts'
 import { chooseReporter } from '../reporters/rollout/choose-reporter.ts'
 import { undeployedLines } from '../reporters/status-lines.ts'
 import { sayLines } from '../reporters/warning-lines.ts'
+import type { OpenedTarget } from '../target/opened-target.ts'
 import { replicaSelection } from './restart.ts'
 
 interface StopFlags extends RunningFlags {
@@ -23,13 +25,25 @@ interface StopFlags extends RunningFlags {
 }
 
 /** Stops a component or a replica until `start`. */
-export function stop(options: StopFlags, context: CommandContext): Promise<CommandResult> {
-  return stopOrStart('stop', options, context)
+export async function stop(options: StopFlags, context: CommandContext): Promise<CommandResult> {
+  const { component: named } = options
+  await using target = await openRunningTarget(options, context, 'stop', ...named)
+  const recorded = () => stopOrStart('stop', target, options, context)
+  if (options.dryRun) return await recorded()
+  const choose = async () => {
+    const procedure = procedureOf('stop', target, context, { emit: () => undefined })
+    const rehearsal = { consents: consentsOf(options), isDryRun: true }
+    return stoppedOrStarted((await change(procedure, stopIntent(named, replicaSelection), rehearsal)).plan)
+  }
+  const again = commandWords(options, undefined, context).windlass(`start ${named.join(' ')}`)
+  const sequel = `The stop persists across deploys and reboots. To undo it, free some space and run: ${again}`
+  return await stopEvenOnFullDisk({ target, recorded, choose, sequel }, context)
 }
 
 /** Starts what was stopped, and waits for its gates. Without a name it starts all that cannot sign. */
-export function start(options: StopFlags, context: CommandContext): Promise<CommandResult> {
-  return stopOrStart('start', options, context)
+export async function start(options: StopFlags, context: CommandContext): Promise<CommandResult> {
+  await using target = await openRunningTarget(options, context, 'start', ...options.component)
+  return await stopOrStart('start', target, options, context)
 }
 
 const commands = {
@@ -37,10 +51,14 @@ const commands = {
   start: { intentOf: startIntent, outcome: 'started', unchanged: 'is not stopped' },
 } as const
 
-async function stopOrStart(command: keyof typeof commands, options: StopFlags, context: CommandContext) {
+async function stopOrStart(
+  command: keyof typeof commands,
+  target: OpenedTarget,
+  options: StopFlags,
+  context: CommandContext,
+) {
   const { component: named, dryRun: isDryRun } = options
   const { intentOf, outcome, unchanged } = commands[command]
-  await using target = await openRunningTarget(options, context, command, ...named)
   using reporter = chooseReporter(context)
   const procedure = procedureOf(command, target, context, reporter)
   const removed =

@@ -11,6 +11,7 @@ import type { Stack } from '@windlass/stack/stack'
 import type { CommandContext } from '../command.ts'
 import { hasSecretVariables } from '../load/compose-flags.ts'
 import { delayReporter, procedureOf } from '../operate/procedure.ts'
+import { refuseSpendingReserve } from '../target/full-disk.ts'
 import type { DeployFlags, DeployOptions } from './deploy-options.ts'
 import { deployCommand, deployStack } from './deploy-stack.ts'
 import { OutputStages, usedJobs } from './outputs/output-stages.ts'
@@ -21,6 +22,7 @@ import { findUpgrade, refuseEarlyChanges, settleUpgrade, type UpgradingResult } 
 
 /** Deploys a stack file. Most stacks need one release, which {@link deployStack} renders and runs. */
 export async function deployFile(given: DeployOptions): Promise<UpgradingResult> {
+  if (!given.flags.dryRun && given.target.place === undefined) refuseSpendingReserve(given.context.home)
   if (!given.flags.dryRun && given.intent.kind === 'deploy')
     await resumeFirst(given, async () => (await planDeploy(given)).plan.rendered)
   // An upgrade at a halt height may be left to the watcher. The rest of the stack is deployed now.

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
-import { isDiskFull, lacksSpace } from '@windlass/local/disk-reserve'
+import { isDiskFull, lacksSpace, reserveShare } from '@windlass/local/disk-reserve'
 
 /** Explains a write that has failed because the disk of the local release is full; `undefined` for any other error. */
 export function fullDisk(error: unknown, home: string, isFull = isDiskFull): CodedError | undefined {
@@ -11,5 +11,16 @@ export function fullDisk(error: unknown, home: string, isFull = isDiskFull): Cod
   return new CodedError('WINDLASS_HOME_UNWRITABLE', `Cannot write to ${home}: the disk is full.`, {
     hint: `Free a few MiB on it, and repeat the command. The logs in ${join(home, 'logs')} can be emptied with \`truncate --size 0\`.`,
     cause: error,
+  })
+}
+
+/** A failed release and its automatic rollback can take half of the reserve. */
+const shareForRelease = 0.75
+
+/** Throws `WINDLASS_HOME_UNWRITABLE` if a new release could use up the reserve that the way back needs. */
+export function refuseSpendingReserve(home: string): void {
+  if (reserveShare(home) >= shareForRelease) return
+  throw new CodedError('WINDLASS_HOME_UNWRITABLE', `Cannot store a release in ${home}: the disk is full.`, {
+    hint: 'Nothing was changed. Free some space, and repeat the command. What is left of the reserve is kept for `rollback`, `stop` and `down`.',
   })
 }

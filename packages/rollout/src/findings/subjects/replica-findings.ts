@@ -16,6 +16,11 @@ interface Explanation {
 
 const cannotStart: Explanation = { cause: 'cannot-start', does: 'could not be started' }
 const crashes: Explanation = { cause: 'crash', does: 'crashes' }
+const crashesOnFullDisk: Explanation = {
+  cause: 'volume-full-fixed',
+  does: 'crashes on a full disk',
+  likely: 'It cannot write its data.',
+}
 const machineLost: Explanation = { cause: 'node-lost', since: 'its node does not answer' }
 
 const blockers: Readonly<Record<Blocker, Explanation>> = {
@@ -63,6 +68,7 @@ export function explainCondition(condition: Condition): Explanation | undefined 
       return blockers[condition.by]
     case 'crashed':
       if (condition.isInterrupted) return { cause: 'migration-interrupted', does: 'has not completed' }
+      if (condition.isDiskFull) return crashesOnFullDisk
       return condition.isOutOfMemory
         ? { cause: 'out-of-memory', since: 'it needs more memory than its limit' }
         : crashes
