@@ -86,6 +86,28 @@ test.concurrent('a lone signer whose ledger lacks its log starts only with the c
   await place.done(['deploy', '--accept-new-data'])
 })
 
+test.concurrent('a development chain halts when its ledger is deleted, and a deploy counts its blocks', async ({
+  expect,
+}) => {
+  await using place = await Place.make()
+  const { p2p, rpc, metrics } = place.ports
+  const consensus = { blockTimeSeconds: 1, initialDifficultyHexDigits: 2, developmentAccounts: 1 }
+  const node = { kind: 'chain', replicas: 1, observeBlocks: 1, ports: { p2p, rpc, ws: rpc + 1, metrics }, consensus }
+  place.write('windlass.yaml', JSON.stringify({ name: 'member', components: { node } }))
+  await place.done(up)
+  deleteFiles(place, 'ledger')
+  const health = async () => (await place.run(['health'])).stdout
+  await expect.poll(health, patiently).toMatch(/unhealthy.*its ledger in \S+ has vanished/s)
+  await place.done(['node', 'backup', '--from', `http://127.0.0.1:${metrics}`, '--to', 'saved'])
+  await place.done(['stop', 'node', '--yes', '--accept-quorum-loss'])
+  await place.run(['start', 'node'])
+  expect(await health()).toContain('`windlass deploy` starts it empty')
+  expect(await outcomeOf(place, ['deploy', '--observe', '1'])).toEqual([
+    0,
+    expect.stringMatching(/not verified: node-0 has lost \d+ confirmed block/),
+  ])
+})
+
 test.concurrent('a lone node whose data was deleted begins a new chain with the consent', async () => {
   await using place = await Place.make()
   writeMember(place, { count: 1, index: 0 })

@@ -84,7 +84,8 @@ export async function startNode(options: {
     },
     onFailure(error) {
       if (isCodedError(error, 'CHAIN_LEDGER_CLOSED')) return
-      health.wrote(error)
+      // A restart would not bring vanished files back, and would close the last copy of the chain.
+      if (!isCodedError(error, 'CHAIN_DATA_VANISHED')) health.wrote(error)
       logger.error({ err: error }, 'cannot import a block')
     },
   }

@@ -96,9 +96,9 @@ test('a detector skips a row with too many cells, reads on, and names its line',
   const settings = { sources: [{ kind: 'blocks' as const, path }], training: { minTransactions: 2 } }
   await using detector = await runDetector({ dataDir: directory.path, settings })
   await detector.finished
-  const { transactionsScored, notes } = await detector.status()
+  const { transactionsScored, sources } = await detector.status()
   expect(transactionsScored).toBe(2)
-  expect(notes).toContain(
+  expect(sources[0]?.damage).toBe(
     `damaged rows were skipped; the first is ${path}, line 3, which has 7 cells, but the header has 6`,
   )
 })

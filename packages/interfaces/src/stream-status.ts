@@ -62,6 +62,8 @@ export const sourceStatusSchema = z.object({
   gaps: z.array(blockRangeSchema).optional(),
   /** The latest hundred ranges, oldest first. They are kept across restarts. */
   unreadBlocks: z.array(unreadBlocksSchema).optional(),
+  /** Names the first damaged row of a file that was skipped. */
+  damage: z.string().optional(),
   /** Kept after the source has recovered. */
   lastError: z.object({ code: z.string(), message: z.string(), atMs: z.int() }).optional(),
 })

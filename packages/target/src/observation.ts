@@ -32,7 +32,7 @@ export interface Observation {
   /** The files of a program that applying its resource would change, by the id of that resource. */
   readonly fileChanges?: Readonly<Record<string, readonly FileChange[]>> | undefined
   /** The replicas of the requested resources that have lost their data, also since `down`, with the paths or volumes that held it. */
-  readonly vanishedData?: readonly { readonly replica: string; readonly places: readonly string[] }[] | undefined
+  readonly vanishedData?: readonly VanishedData[] | undefined
   /** Where a resource has files that it wrote beside its code, and that none of the requested resources would get, by its id. */
   readonly leftFiles?: Readonly<Record<string, string>> | undefined
   /** Warnings for a plan with the requested resources that only the target can give. */
@@ -145,3 +145,10 @@ export function stoppedReadiness(
 
 /** The state is `unknown` if the probe could not be run. The detail has no secrets. */
 export type ProbeAnswer = { readonly state: 'pass' } | { readonly state: 'fail' | 'unknown'; readonly detail: string }
+
+interface VanishedData {
+  readonly replica: string
+  readonly places: readonly string[]
+  /** The last height of Windlass's own node, and whether it has lost only its newest blocks. */
+  readonly chain?: { readonly height: number; readonly hasOlderBlocks: boolean } | undefined
+}

@@ -71,6 +71,8 @@ export interface Ledger {
   readonly rewind: Rewind | undefined
   /** Sentences about forks that the genesis file skips, and about its keys that have no effect. */
   readonly genesisWarnings: readonly string[]
+  /** Returns the error of every import once the files of the database have been deleted under it. */
+  loss(): Promise<Error | undefined>
   /** EVM rules by height and time, for decoding blocks. */
   readonly forks: ForkSchedule
   /** EVM rules of the next block, for decoding transactions. */

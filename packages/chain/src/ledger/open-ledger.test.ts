@@ -15,6 +15,7 @@ import {
 import { checkDataDirectory } from '../node/data-directory.ts'
 import { recordKeys } from './chain-records.ts'
 import { hasDroppedWrites, openDatabase, reopenDatabase } from './database.ts'
+import { followDatabaseLog } from './database-log.ts'
 import type { Ledger } from './ledger.ts'
 
 let dataDir: string
@@ -54,6 +55,32 @@ test('a reopened ledger continues from its head', async () => {
     expect((await ledger.transaction(transaction.hash()))?.receipts[0]?.cumulativeBlockGasUsed).toBe(21_000n)
     await extend(ledger, ledger.head, { transactions: [transfer(ledger, { from: 0, nonce: 1n })] })
   })
+})
+
+test.each([
+  ['its directory', /^$/],
+  ['its log', /\.log$/],
+])('an open ledger accepts no block after %s was deleted', async (_, pattern) => {
+  await visit(testRules(), async (ledger) => {
+    await extendBy(ledger, ledger.genesis, 2)
+    for (const name of ['', ...(await readdir(dataDir))].filter((one) => pattern.test(one)))
+      await rm(join(dataDir, name), { recursive: true })
+    await expect(extend(ledger, ledger.head)).rejects.toMatchObject({ code: 'CHAIN_DATA_VANISHED' })
+    expect(ledger.head.header.number).toBe(2n)
+  })
+})
+
+test('a log that the database has replaced is no loss', async () => {
+  await using database = await openDatabase(dataDir)
+  await using log = await followDatabaseLog(dataDir)
+  const first = (await readdir(dataDir)).find((name) => name.endsWith('.log'))
+  for (let key = 0; key < 30; key++) {
+    await database.put(Uint8Array.of(key), new Uint8Array(2 ** 20))
+    expect(await log.loss()).toBeUndefined()
+  }
+  expect(await readdir(dataDir)).not.toContain(first)
+  await reopenDatabase(database)
+  expect(await log.loss()).toBeUndefined()
 })
 
 test('opening a ledger that is already open fails and names the lock', async () => {

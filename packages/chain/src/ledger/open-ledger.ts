@@ -23,6 +23,7 @@ import {
 import { ChainStore, readDefinition } from './chain-store.ts'
 import { refuseHoles } from './check-chain.ts'
 import { openDatabase } from './database.ts'
+import { followDatabaseLog } from './database-log.ts'
 import { Executor } from './executor.ts'
 import { otherGenesis, reconcileGenesisFile } from './genesis-change.ts'
 import type { Ledger, OpenLedgerOptions, Rewind } from './ledger.ts'
@@ -126,8 +127,9 @@ export async function openLedger(options: OpenLedgerOptions): Promise<Ledger & A
   const headTotalDifficulty = (await store.totalDifficulty(head.hash())) ?? 0n
   const logIndex = opened.use(await LogIndex.open(store))
   const states = await openKeptStates(store, database, { head, evm: options.evm })
+  const log = opened.use(await followDatabaseLog(dataDir))
   const resources = opened.move()
-  const storage = { store, database, states, logIndex, reportedHead, resources }
+  const storage = { store, database, states, logIndex, reportedHead, log, resources }
   const start = { genesis, head, headTotalDifficulty, rewind, genesisWarnings: storedChain.genesisWarnings }
   const { observer } = options
   const ledger = createStoredLedger({ chain, rules, clock, executor, senders, observer, ...storage, ...start })

@@ -16,6 +16,7 @@ import { listRoot } from '../trie/list-root.ts'
 import { blockRecords, canonicalRecords, canonicalRemoval, headRecord, stateRecords } from './chain-records.ts'
 import type { ChainStore } from './chain-store.ts'
 import type { RecordWrite } from './database.ts'
+import type { DatabaseLog } from './database-log.ts'
 import { checkBody, checkExecution } from './execution-rules.ts'
 import type { Execution, Executor } from './executor.ts'
 import { blobGasOf } from './gas/blob-gas.ts'
@@ -44,6 +45,7 @@ interface StoredLedgerParts {
   readonly rewind: Rewind | undefined
   readonly genesisWarnings: readonly string[]
   readonly reportedHead: ReportedHead
+  readonly log: DatabaseLog
   readonly observer: ImportObserver | undefined
   /** Closes the store and everything else that was opened for this ledger. */
   readonly resources: AsyncDisposable
@@ -71,7 +73,15 @@ export function createStoredLedger(parts: StoredLedgerParts): Ledger & PrunableL
     return { state: 'refused', refusal: lastRefusal }
   }
 
+  const requireFiles = async (): Promise<void> => {
+    const loss = await parts.log.loss()
+    if (loss === undefined) return
+    executor.discard()
+    throw loss
+  }
+
   const importBlock = async (block: Block): Promise<ImportResult> => {
+    await requireFiles()
     const { header, transactions } = block
     if (await store.block(block.hash())) return { state: 'known' }
     const invalidSeal = engine.checkSeal(header)
@@ -113,6 +123,7 @@ export function createStoredLedger(parts: StoredLedgerParts): Ledger & PrunableL
       executor.discard()
       throw writeFailure(error)
     }
+    await requireFiles()
     database.stored(execution.stateNodes)
     store.remember(block)
     if (!change) return { state: 'imported', headChanged: false }
@@ -144,6 +155,7 @@ export function createStoredLedger(parts: StoredLedgerParts): Ledger & PrunableL
     rules,
     rewind,
     genesisWarnings: parts.genesisWarnings,
+    loss: parts.log.loss,
     forks,
     engine,
     genesis,

@@ -1,4 +1,5 @@
 import { describeError } from '@windlass/errors/describe-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { HealthCheck } from '@windlass/interfaces/health'
 import type { Ledger, Refusal } from '../ledger/ledger.ts'
 import type { Agreement } from '../network/agreement.ts'
@@ -160,6 +161,7 @@ export function lastRefusalOf({ ledger, network }: Pick<WatchedParts, 'ledger' |
 /** Creates the health checks of a node. */
 export function createNodeHealth(config: ProgramSettings, clock: () => number) {
   let writeFailure: unknown
+  let loss: Error | undefined
   let hadPeers = false
   let watched: (WatchedParts & { readonly progress: ProgressWatch; readonly sinceMs: number }) | undefined
 
@@ -187,7 +189,13 @@ export function createNodeHealth(config: ProgramSettings, clock: () => number) {
       const graceMs = Math.max(parts.ledger.rules.blockTimeSeconds * 1_000 * graceBlocks, minGraceMs)
       watched = { ...parts, progress: createProgressWatch(graceMs, clock), sinceMs: performance.now() }
       sample()
-      const timer = setInterval(sample, 1_000)
+      const findLoss = async () => {
+        loss = await parts.ledger.loss()
+      }
+      const timer = setInterval(() => {
+        sample()
+        findLoss().catch(mayFail())
+      }, 1_000)
       return { [Symbol.dispose]: () => clearInterval(timer) }
     },
     live,
@@ -209,7 +217,8 @@ export function createNodeHealth(config: ProgramSettings, clock: () => number) {
         clockAheadMs: network.clockAheadMs,
         lastRefusal: lastRefusalOf(watched),
       })
-      return [...live(), ...watched.listeners(), ...history(watched.awaited.height), ...checks]
+      const stored = loss ? [check('ledger', false, loss.message)] : live()
+      return [...stored, ...watched.listeners(), ...history(watched.awaited.height), ...checks]
     },
   }
 }

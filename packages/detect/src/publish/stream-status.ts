@@ -104,6 +104,7 @@ function sourceStatus(detector: Detector, source: Source): SourceStatus {
     unreadBlocks,
     blockAgeSeconds,
     gaps,
+    damage: source.state.damage,
     forecasts: forecasts.length > 0 ? [...forecasts] : undefined,
     lastError: shown && described && { code: described.code, message: described.message, atMs: shown.atMs },
   }

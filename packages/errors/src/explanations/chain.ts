@@ -39,6 +39,11 @@ export const chainErrors = {
     'the directory and the free disk space. `windlass node check --repair` recovers what can be read of a damaged',
     'database; the node fetches the rest from its peers.',
   ],
+  CHAIN_DATA_VANISHED: [
+    'The files of the ledger were deleted under a running node. It accepts no more blocks, and is not ready. Before you',
+    'stop it, `windlass node backup` may still save the chain from the files that it has open. Otherwise restore a',
+    'backup, or let `windlass resync` fetch the chain from its peers.',
+  ],
   CHAIN_FILE_MALFORMED: [
     'A chain file must contain consecutive RLP-encoded blocks, as `geth export` writes them; if its name ends in',
     '`.gz`, it is compressed. The message names the byte of the problem. The blocks before it are imported; with a',

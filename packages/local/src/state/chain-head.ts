@@ -47,6 +47,12 @@ function hasDatabase(dataDirectory: string): boolean {
   return names.some((name) => /^\d+\.log$/.test(name))
 }
 
+/** Whether a ledger without a log still has tables, which hold its older blocks. */
+export function hasOlderBlocks(dataDirectory: string): boolean {
+  const names = ifReadable(() => listFiles(join(dataDirectory, ledgerDirectory))) ?? []
+  return names.some((name) => name.endsWith('.ldb'))
+}
+
 /** Makes the node that starts in this directory produce no block until a peer has supplied a chain as high as `head`. */
 export function awaitVanishedHead(dataDirectory: string, head: ChainHead): void {
   mkdirSync(dataDirectory, { recursive: true, mode: 0o700 })

@@ -13,7 +13,7 @@ import { vanishedHolders } from '../releases/file-holders.ts'
 import { findLeftFiles } from '../releases/left-files.ts'
 import { configOf } from '../state/applied-sets.ts'
 import { recordLostData } from '../state/backup-times.ts'
-import { awaitVanishedHead, chainHeadIn } from '../state/chain-head.ts'
+import { awaitVanishedHead, chainHeadIn, hasOlderBlocks } from '../state/chain-head.ts'
 import { type DesiredReplica, readDesiredSet } from '../state/desired-set.ts'
 import { finishedJobsNeeding, forgetJobsNeeding } from '../state/finished-jobs.ts'
 import { findLostData, forgetHeldData, isMounted, unmountedDisks, vanishedHeadOf } from '../state/held-data.ts'
@@ -34,8 +34,12 @@ export async function findMissedData(
   const found = []
   for (const resource of wanted) {
     const builds = vanishedHolders(home, resource.id).map(appOf)
-    for (const owner of ownersIn(resource))
-      found.push({ replica: owner.name, places: [...(await lostPlacesOf(home, owner)), ...builds] })
+    for (const owner of ownersIn(resource)) {
+      const directory = join(home.data, owner.name)
+      const head = vanishedHeadOf(home, owner.name, directory)
+      const chain = head && { height: head.height, hasOlderBlocks: hasOlderBlocks(directory) }
+      found.push({ replica: owner.name, places: [...(await lostPlacesOf(home, owner)), ...builds], chain })
+    }
   }
   return { vanishedData: found.filter(({ places }) => places.length > 0), leftFiles: findLeftFiles(home, wanted) }
 }

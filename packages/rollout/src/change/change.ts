@@ -10,7 +10,7 @@ import { excusedDisputes } from './excused-disputes.ts'
 import { type ChangeHeading, holdLocks } from './hold-locks.ts'
 import type { Intent, IntentDraft, Proposal } from './intent.ts'
 import { planAndCheck } from './plan-and-check.ts'
-import { withRemovedBlocks } from './removed-blocks.ts'
+import { givenUpBlocks, withRemovedBlocks } from './removed-blocks.ts'
 import { RunningRecords } from './running-records.ts'
 import { signerPrecautions } from './signer-precautions.ts'
 import { type RunSettings, traceRun } from './trace-run.ts'
@@ -88,7 +88,7 @@ export async function runAndVerify(opened: OpenChange, settings: RunSettings): P
   let trace = await traceRun(held, {
     plan,
     before: situation.observation,
-    unverified: report.unverified,
+    unverified: [...(report.unverified ?? []), ...givenUpBlocks(plan, situation)],
     disputed,
     awaitMoment: signers.awaitMoment,
     onSharedKey: signers.onSharedKey,

@@ -7,6 +7,7 @@ import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 import { chainsOf } from '../findings/observe-chains.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
+import type { Situation } from '../safety/situation.ts'
 import type { Consents } from '../store/consent.ts'
 import type { TargetContext } from '../store/target-context.ts'
 import type { Trace } from '../verdict/judge.ts'
@@ -53,6 +54,15 @@ export async function withRemovedBlocks(
   }
   if (notes.length + unverified.length === 0) return trace
   return { ...trace, notes, unverified: [...trace.unverified, ...unverified] }
+}
+
+/** Counts the blocks that a plan gives up by starting a node without the only copy of its chain. */
+export function givenUpBlocks(plan: RunnablePlan, { emptyStarts = [] }: Situation): readonly Unverified[] {
+  return emptyStarts.flatMap(({ holder: { resource, component }, lostBlocks }) =>
+    lostBlocks && plan.startsEmpty?.includes(resource)
+      ? { ...lostBlocks, kind: 'lost-blocks', subject: component, command: `windlass logs ${component}` }
+      : [],
+  )
 }
 
 function isOwnChain(spec: ChainGateSpec | undefined): boolean {

@@ -177,6 +177,12 @@ export const causes = {
     run('If its password has changed, see which pods must restart.', 'status'),
     task('Once it serves, the detectors reconnect; with persistence it still has its data.'),
   ),
+  'rows-skipped': row(
+    { severity: 'healthy', notify: 'never', runbook: null, whileHealthy: 'note', topic: 'separate' },
+    'A value contains the separator but has no quotes, or the file was cut off.',
+    task('Correct the row, or export the file again.'),
+    run('Let the detector read the file again.', 'restart', workload),
+  ),
   'detector-impaired': row(
     { severity: 'healthy', notify: 'late', runbook: null, whileHealthy: 'notify', topic: 'separate' },
     'Something that it depends on answers, but refuses requests.',

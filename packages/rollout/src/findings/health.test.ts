@@ -208,10 +208,14 @@ it('names what a ready detector cannot do', async () => {
   const withDetector = workloads.map((one) => (one.component === 'app' ? { ...one, gates: [gate] } : one))
   await deploy({ resources, workloads: withDetector }, { until: 'applied' })
   await clock.sleep({ ms: 60_000, signal })
-  const status = { model: null, sources: [], transactionsScored: 1, anomalies: 0, problems: ['Redis refuses writes'] }
+  const sources = [{ kind: 'blocks', name: 'a.csv', phase: 'done', transactionsScored: 1, damage: 'line 3 is skipped' }]
+  const status = { model: null, sources, transactionsScored: 1, anomalies: 0, problems: ['Redis refuses writes'] }
   const call = target.call.bind(target)
   target.call = async (options) =>
     options.component === 'app' ? { status: 200, body: JSON.stringify(status) } : call(options)
   const { state, notes } = await healthOf({ target, clock, signal })
-  expect({ state, notes }).toEqual({ state: 'healthy', notes: ['app-0: Redis refuses writes'] })
+  expect({ state, notes }).toEqual({
+    state: 'healthy',
+    notes: ['app-0: Redis refuses writes', 'app-0: line 3 is skipped'],
+  })
 })

@@ -66,6 +66,8 @@ export interface EmptyStart {
   readonly remedy: string
   /** Whether the data can come back by itself, or has no value, so that a warning suffices. */
   readonly isHarmless: boolean
+  /** The confirmed blocks that such a start gives up, because no other node can have them. */
+  readonly lostBlocks?: { readonly replica: string; readonly what: string } | undefined
 }
 
 export function stateOf({ data }: Pick<Situation, 'data'>, claim: Claim): DataState {

@@ -100,7 +100,7 @@ export class BlockFiles implements BlockSource {
     const { paths, skipped } = await listFiles(samplePaths.get(path) ?? path)
     if (skipped.length > 0) events?.onSkippedFiles(name, skipped)
     const noteDamage = (text: string) => {
-      this.state = { ...this.state, notes: this.state.notes ?? [text] }
+      this.state = { ...this.state, damage: this.state.damage ?? text }
     }
     const onDamagedRow = this.#options.skipsDamagedRows ? noteDamage : undefined
     const context = new ExportContext({ ...this.#options, onDamagedRow })

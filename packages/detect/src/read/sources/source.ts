@@ -35,6 +35,8 @@ export interface SourceState
   readonly lateMessages?: number | undefined
   /** Circumstances that are no faults but affect the alerts, each in one sentence. */
   readonly notes?: readonly string[] | undefined
+  /** Names the first damaged row that was skipped. */
+  readonly damage?: string | undefined
   readonly lastError?: { readonly error: unknown; readonly atMs: number } | undefined
   readonly losses?: readonly Loss[] | undefined
 }

@@ -1,11 +1,14 @@
 import { existsSync } from 'node:fs'
 import { describeError } from '@windlass/errors/describe-error'
+import { consensusRulesSchema } from '@windlass/interfaces/consensus-rules'
 import { pathClaims } from '@windlass/target/claim'
 import { writtenAfterMove } from '../../code/former-homes.ts'
 import { mountedAnonymous } from '../../compose/compose-volumes.ts'
 import { reserveReplacements } from '../../compose/reserved-name.ts'
 import { revokeUsedPermit } from '../../compose/start-permit.ts'
 import type { Home } from '../../files/home.ts'
+import { configOf } from '../../state/applied-sets.ts'
+import { hasOlderBlocks } from '../../state/chain-head.ts'
 import { containerOf, madeVolumeOf, sharedDirectoryOf } from '../../state/container-records.ts'
 import { type DesiredReplica, type Launch, readDesiredSets } from '../../state/desired-set.ts'
 import { type DataPlaces, findLostData, recordHeldData, vanishedHeadOf } from '../../state/held-data.ts'
@@ -58,9 +61,20 @@ export async function findMissingData(home: Home, replica: DesiredReplica): Prom
   const lost = vanished.filter((place) => hasLostChain || !care.isBackedUp || place !== launch.dataDirectory)
   if (lost.length === 0 && vanished.length > 0) await recordEmptyStart(home, replica)
   if (lost.length === 0) return undefined
-  const remedy =
-    'It starts once the disk is mounted or the data is back; `windlass deploy --accept-new-data` starts it empty.'
-  return obstacle('DataLost', `Its ${hasLostChain ? 'chain' : 'data'} in ${lost.join(', ')} has vanished. ${remedy}`)
+  const places = lost.join(', ')
+  const deploy =
+    hasLostChain && isDevelopmentChain(launch) ? '`windlass deploy`' : '`windlass deploy --accept-new-data`'
+  if (hasLostChain && hasOlderBlocks(launch.dataDirectory))
+    return obstacle(
+      'DataLost',
+      `Its ledger in ${places} has lost its *.log file, with its newest blocks. It starts once that file is back; ${deploy} starts it with the older blocks.`,
+    )
+  const remedy = `It starts once the disk is mounted or the data is back; ${deploy} starts it empty.`
+  return obstacle('DataLost', `Its ${hasLostChain ? 'chain' : 'data'} in ${places} has vanished. ${remedy}`)
+}
+
+function isDevelopmentChain(launch: Launch): boolean {
+  return Boolean(consensusRulesSchema.safeParse(configOf(launch)['consensus']).data?.developmentAccounts)
 }
 
 async function recordEmptyStart(home: Home, { name }: DesiredReplica): Promise<void> {

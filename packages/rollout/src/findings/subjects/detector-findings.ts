@@ -216,7 +216,13 @@ export async function askDetectors(options: AskedRelease): Promise<{
   const relayed = streams.flatMap((api) => relayedFindings(api, statuses, options.observation))
   const topics = [...new Set(streams.flatMap(({ status }) => topicLines(status)))]
   const limits = streams.flatMap(({ status }) => status.limits ?? [])
-  return { findings: [...own, ...relayed], monitors, limits, topics }
+  return { findings: [...own, ...relayed, ...streams.flatMap(skippedRows)], monitors, limits, topics }
+}
+
+function skippedRows({ component, replica, status }: AskedDetector): Finding[] {
+  return status.sources.flatMap(({ name: subject, damage }) =>
+    damage ? findingFor('rows-skipped', { component, replica, subject, facts: `${replica}: ${damage}` }) : [],
+  )
 }
 
 /** Returns the problems that a replica of the API reports for those consumers that were not asked themselves. */

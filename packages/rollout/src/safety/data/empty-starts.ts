@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
+import { blocksInWords } from '@windlass/interfaces/block-removal'
 import { variableOfKey } from '@windlass/interfaces/process-environment'
 import { maySign } from '@windlass/interfaces/signing'
 import { isDatabaseImage } from '@windlass/stack/database-images'
@@ -30,7 +31,7 @@ export function findEmptyStarts(situation: Situation, wanted: DescribedRelease):
     .filter((holder) => !holder.isJob && !mayHaveVoted(holder))
     .flatMap((holder) => {
       const losses = [
-        ...vanishedPlaces(holder, situation),
+        ...vanishedPlaces(holder, situation, components[holder.component]),
         ...deletedClaims(holder, situation),
         ...leftData(holder, situation, wanted),
         ...leftBuild(holder, situation),
@@ -44,14 +45,28 @@ export function findEmptyStarts(situation: Situation, wanted: DescribedRelease):
 }
 
 /** On one machine, the supervisor has recorded where each replica had data. */
-function vanishedPlaces(holder: Holder, { observation }: Situation): readonly Loss[] {
+function vanishedPlaces(
+  holder: Holder,
+  { observation }: Situation,
+  component: StoredComponent | undefined,
+): readonly Loss[] {
   const names = holder.addresses.flatMap(({ kind, name }) => (kind === 'replica' ? name : []))
   const lost = (observation.vanishedData ?? []).filter(({ replica }) => names.includes(replica))
-  return lost.map(({ replica, places }) => ({
-    why: `the data of ${replica} in ${places.join(', ')} has vanished`,
+  const isOnlyCopy = lost.length === names.length && !hasOutsidePeers(component)
+  return lost.map(({ replica, places, chain }) => ({
+    why: chain?.hasOlderBlocks
+      ? `the ledger of ${replica} in ${places.join(', ')} has lost its newest blocks`
+      : `the data of ${replica} in ${places.join(', ')} has vanished`,
+    lostBlocks: isOnlyCopy && chain?.height ? { replica, what: lossInWords(replica, chain) } : undefined,
     remedy: `Mount its disk, put the data back, or run \`windlass restore ${replica}\` if it has a backup.`,
     isHarmless: lost.length < names.length,
   }))
+}
+
+function lossInWords(replica: string, chain: { readonly height: number; readonly hasOlderBlocks: boolean }): string {
+  return chain.hasOlderBlocks
+    ? `${replica} has lost the newest of its ${chain.height} confirmed blocks with their transactions; its log says how many`
+    : `${replica} has lost ${blocksInWords(1, chain.height)} with their transactions, and has begun a new chain`
 }
 
 /** In a cluster, only the claims that `down` has kept can be missed. Kubernetes creates those of a running workload again by itself. */
@@ -195,7 +210,11 @@ function hasReplaceableData(name: string, components: Readonly<Record<string, St
   const component = components[name]
   if (component?.kind === 'ingress' || component?.kind === 'watcher') return true
   if (component?.kind !== 'chain') return false
-  const { client, consensus, peers = [], p2pHost, env } = component
-  const hasPeers = peers.length > 0 || p2pHost !== undefined || variableOfKey('bootstrapPeers') in env
-  return client !== 'windlass' || hasPeers || consensus.developmentAccounts > 0
+  return component.client !== 'windlass' || hasOutsidePeers(component) || component.consensus.developmentAccounts > 0
+}
+
+function hasOutsidePeers(component: StoredComponent | undefined): boolean {
+  if (component?.kind !== 'chain') return false
+  const { peers = [], p2pHost, env } = component
+  return peers.length > 0 || p2pHost !== undefined || variableOfKey('bootstrapPeers') in env
 }

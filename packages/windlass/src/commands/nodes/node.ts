@@ -102,9 +102,10 @@ export async function nodeCheck(
 }
 
 function nextStep({ wholeTo, repaired }: { readonly wholeTo: number | undefined; readonly repaired: boolean }): string {
-  if (wholeTo === undefined) return 'no block is valid: delete the data directory, and the node syncs from its peers'
-  if (repaired) return `removed the blocks above ${wholeTo}: the node downloads them again from its peers`
-  return `the chain is valid up to block ${wholeTo}: --repair removes the rest, and the node downloads it again`
+  if (wholeTo === undefined)
+    return 'no block is valid: restore a backup, or run `windlass resync` if a peer has the chain'
+  if (repaired) return `removed the blocks above ${wholeTo}: they are lost unless a peer or a backup has them`
+  return `the chain is valid up to block ${wholeTo}: --repair removes the rest, which is lost unless a peer or a backup has it`
 }
 
 interface NodeBackupFlags {
