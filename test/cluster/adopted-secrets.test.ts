@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs'
+import { appendFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { CommandPlace } from './harness/command-place.ts'
@@ -60,6 +60,27 @@ test.each([
   await place.ends(0, 'rollback', '2', ...flags)
   expect(await state()).toEqual(['two', 'rotated'])
 })
+
+test.each(['data', 'stringData'])(
+  'a failed deploy is undone to the value that kubectl had set in %s',
+  async (field) => {
+    await using place = await CommandPlace.make({
+      stack: { components: { app: { kind: 'manifests', path: 'app.yaml' } } },
+    })
+    writeManifests(place, 'one', field)
+    await place.ends(0, 'deploy')
+    await kubectl(place.namespace, 'patch', 'secret/logins', '-p', '{"stringData":{"API_KEY":"key two"}}')
+    writeManifests(place, 'two', field)
+    const containers = [{ name: 'fail', image: 'debian:bookworm-slim', command: ['false'] }]
+    const spec = { backoffLimit: 0, template: { spec: { restartPolicy: 'Never', containers } } }
+    const job = { apiVersion: 'batch/v1', kind: 'Job', metadata: { name: 'fail' }, spec }
+    appendFileSync(join(place.directory, 'app.yaml'), `\n---\n${JSON.stringify(job)}`)
+
+    await place.ends(3, 'deploy')
+    const key = await kubectl(place.namespace, 'get', 'secret/logins', '-o', 'jsonpath={.data.API_KEY}')
+    expect(atob(key)).toBe('key two')
+  },
+)
 
 test('production refuses a new placeholder by its key, and warns of one that runs', async () => {
   await using place = await CommandPlace.make({

@@ -24,3 +24,8 @@ export function describeError(error: unknown): ErrorDescription {
 export function systemCode(error: unknown): string | undefined {
   return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : undefined
 }
+
+/** Whether an error, or one of its causes, says that a disk is full. */
+export function lacksSpace(error: unknown): boolean {
+  return error instanceof Error && (['ENOSPC', 'EDQUOT'].includes(systemCode(error) ?? '') || lacksSpace(error.cause))
+}

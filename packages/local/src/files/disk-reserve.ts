@@ -12,7 +12,7 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import { deleteOwnEntry } from '@windlass/data/own-files'
-import { systemCode } from '@windlass/errors/describe-error'
+import { lacksSpace } from '@windlass/errors/describe-error'
 import { fileAt, ifReadable, isDirectory, upFrom } from './file-facts.ts'
 
 /*
@@ -28,8 +28,6 @@ export const fullDiskBytes = 2 ** 20
 
 /** Returns the directory of the reserve, given the root of a home. */
 export const reserveOf = (root: string) => join(root, 'supervisor', '.reserve')
-
-export const lacksSpace = (error: unknown) => ['ENOSPC', 'EDQUOT'].includes(systemCode(error) ?? '')
 
 /** The free space on the disk of a directory. It is 0 without free inodes, and infinite if the disk does not say. */
 export function freeBytesAt(directory: string): number {

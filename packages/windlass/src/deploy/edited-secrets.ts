@@ -37,7 +37,7 @@ export async function withValuesOfOthers(
   return { ...withStores({ ...release, rendered }, renamed, applied), warnings }
 }
 
-/** Returns the Secrets of the running release with the values of others, and with their digests, for the undo of a failed rollback. */
+/** Returns the Secrets of the running release with the values of others, and with their digests, for the undo of a failed release. */
 export async function keptInUndo(running: DescribedRelease, present: PresentSecrets): Promise<readonly Resource[]> {
   const { resources } = (await withValuesOfOthers(running, present)).rendered
   return adoptedSecrets(running).flatMap((secret) => {

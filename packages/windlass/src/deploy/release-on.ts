@@ -1,6 +1,6 @@
 import { backupFirst } from '@windlass/rollout/backup-first'
 import { tryCopies } from '@windlass/rollout/copies-access'
-import { expectedRelease, readUsableReleases } from '@windlass/rollout/history'
+import { currentRelease, expectedRelease, readUsableReleases } from '@windlass/rollout/history'
 import type {
   DeployResult,
   Precaution,
@@ -14,7 +14,9 @@ import { parseStack, stackSchema } from '@windlass/stack/stack'
 import type { CommandContext } from '../command.ts'
 import { sayWarningLines } from '../reporters/warning-lines.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
+import { keptInUndo } from './edited-secrets.ts'
 import { heldPodsInWords } from './gates-line.ts'
+import { adoptedSecrets } from './kept-secrets.ts'
 import { lossWarnings } from './loss-warnings.ts'
 import { cancelUpgrade } from './upgrade/cancel-upgrade.ts'
 
@@ -51,6 +53,7 @@ export async function releaseOn(
   )
     warnings.push(...permitted.standingWarnings)
   const stack = wanted.description === null ? undefined : parseStack(wanted.description)
+  const inUndo = [...(wanted.keptInUndo ?? []), ...(await secretsKeptInUndo(wanted, target, signal))]
   const cancel: Precaution = ({ isDryRun }) => (isDryRun ? undefined : cancelUpgrade(place))
   const backsUp = stack !== undefined && flags.backup !== false
   const precautions = [
@@ -58,7 +61,16 @@ export async function releaseOn(
     ...(backsUp ? [tryCopies, backupFirst] : []),
     ...(flags.cancelUpgrade ? [cancel] : []),
   ]
-  return (options) => releaseIntent({ ...wanted, rendered, warnings }, { ...options, precautions, backsUp, say })
+  return (options) =>
+    releaseIntent({ ...wanted, rendered, warnings, keptInUndo: inUndo }, { ...options, precautions, backsUp, say })
+}
+
+async function secretsKeptInUndo(wanted: WantedRelease, { storedValues, records }: OpenedTarget, signal: AbortSignal) {
+  if (storedValues === undefined || adoptedSecrets(wanted).length === 0) return []
+  const { releases } = await readUsableReleases({ records, signal })
+  const running = currentRelease(releases)
+  const applied = releases.flatMap(({ rendered }) => rendered.resources)
+  return running ? keptInUndo(running, { applied, storedValues, signal }) : []
 }
 
 /** Returns the settings from which the namespace, its rules and its priority classes are made, as text. */

@@ -1,7 +1,7 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { mayFail } from '@windlass/errors/may-fail'
 import { componentNames } from '@windlass/rollout/component-state'
-import { currentRelease, readHistory } from '@windlass/rollout/history'
+import { readHistory } from '@windlass/rollout/history'
 import { presentRelease, readPresentRelease } from '@windlass/rollout/present-release'
 import type { Release } from '@windlass/rollout/release'
 import type { WantedRelease } from '@windlass/rollout/release-context'
@@ -12,7 +12,7 @@ import { parseStack } from '@windlass/stack/stack'
 import { refuseUnknownComponents, withComponents } from '@windlass/stack/with-components'
 import { refuseLaterFormats } from '@windlass/target/stored-record'
 import type { OpenedTarget } from '../target/opened-target.ts'
-import { keptInUndo, withValuesOfOthers } from './edited-secrets.ts'
+import { withValuesOfOthers } from './edited-secrets.ts'
 import { withAdoptedSecretsKept } from './kept-secrets.ts'
 import { renderDescription } from './render-description.ts'
 
@@ -63,14 +63,10 @@ export async function wantedByRollback(
   const adopted = choice.keepsSecrets
     ? await withAdoptedSecretsKept(wanted, secrets && { ...secrets, applied: inUse })
     : undefined
-  const running = currentRelease(choice.releases)
-  const [edited, inUndo] = await Promise.all([
-    secrets && withValuesOfOthers({ ...wanted, ...adopted }, secrets),
-    secrets && running && keptInUndo(running, secrets),
-  ])
+  const edited = secrets && (await withValuesOfOthers({ ...wanted, ...adopted }, secrets))
   const skipped = choice.number === undefined ? skippedReleases(choice, destination) : []
   const warnings = [...skipped, ...stayingNotes(state, destination.number, skipped), ...(edited?.warnings ?? [])]
-  return { ...wanted, ...adopted, ...edited, warnings, keptInUndo: [...(wanted.keptInUndo ?? []), ...(inUndo ?? [])] }
+  return { ...wanted, ...adopted, ...edited, warnings }
 }
 
 function isValid(description: unknown): boolean {

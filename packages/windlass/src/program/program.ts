@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
-import { describeError } from '@windlass/errors/describe-error'
+import { describeError, lacksSpace } from '@windlass/errors/describe-error'
 import { version } from '@windlass/interfaces/version'
 import { Command, CommanderError } from 'commander'
 import {
@@ -18,7 +18,6 @@ import { commandWords } from '../load/command-words.ts'
 import { showIgnoredErrors } from '../reporters/ignored-errors.ts'
 import { withSignsOfLife } from '../reporters/signs-of-life.ts'
 import { fitLines } from '../reporters/text-layout.ts'
-import { fullDisk } from '../target/full-disk.ts'
 import { findHome, homeBeside, stackFileAt, unwritableHome } from '../target/home.ts'
 import { processTerminal } from '../terminal.ts'
 import { addBackupCommands } from './backup-commands.ts'
@@ -212,7 +211,8 @@ export async function runCommand(
     if (lines.length > 0) terminal.stdout.write(`${lines.join('\n')}\n`)
     return result.exitCode
   } catch (error) {
-    const explained = fullDisk(error, context.home) ?? unwritableHome(error, context.home) ?? error
+    const { fullDisk } = lacksSpace(error) ? await import('../target/full-disk.ts') : {}
+    const explained = fullDisk?.(error, context.home) ?? unwritableHome(error, context.home) ?? error
     const failure = comesFrom(error, interruption.drain) ? interrupted : explained
     const ending = failure instanceof FailedAction ? { outcome: 'failed', verdict: failure.verdict } : {}
     if (format === 'json')

@@ -1,13 +1,12 @@
 import { join } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
-import { isDiskFull, lacksSpace, reserveShare } from '@windlass/local/disk-reserve'
+import { lacksSpace } from '@windlass/errors/describe-error'
+import { isDiskFull, reserveShare } from '@windlass/local/disk-reserve'
 
 /** Explains a write that has failed because the disk of the local release is full; `undefined` for any other error. */
 export function fullDisk(error: unknown, home: string, isFull = isDiskFull): CodedError | undefined {
-  if (!(error instanceof Error)) return undefined
   // A write to an open file names no path, so the disk itself is asked.
-  if (!lacksSpace(error)) return fullDisk(error.cause, home, isFull)
-  if (!isFull(home)) return undefined
+  if (!lacksSpace(error) || !isFull(home)) return undefined
   return new CodedError('WINDLASS_HOME_UNWRITABLE', `Cannot write to ${home}: the disk is full.`, {
     hint: `Free a few MiB on it, and repeat the command. The logs in ${join(home, 'logs')} can be emptied with \`truncate --size 0\`.`,
     cause: error,

@@ -4,7 +4,7 @@ import type { Resource } from '@windlass/target/resource'
 import type { TestPods } from '@windlass/target/test-pods'
 import type { OperationTurn } from '../../run/run-plan.ts'
 import { roundMs } from '../requests/test-client.ts'
-import { mayWait, type VerifiedRun } from '../verified-run.ts'
+import { isDeploy, mayWait, type VerifiedRun } from '../verified-run.ts'
 import { observeWorkload } from './version-pair.ts'
 
 /** Whether the program of a test pod has yet to finish its start, in which it may migrate data. */
@@ -13,18 +13,18 @@ export function mayBeMigrating(pod: ObservedReplica | undefined): boolean {
 }
 
 /**
- * Deletes the test pod that a killed command has left, before its Deployment changes. One of the wanted version first finishes its
+ * Deletes the test pod that a killed command has left, before its Deployment changes. In a deploy, it first finishes its
  * start, or reaches its deadline.
  */
 export async function endLeftTestPod(
   run: VerifiedRun,
-  { id, digest }: Resource,
+  { id }: Resource,
   { testPods, reportWait }: { readonly testPods: TestPods } & Pick<OperationTurn, 'reportWait'>,
 ): Promise<void> {
   const { before, clock, signal } = run
   const left = before.resources.find((one) => one.id === id)?.testPod
   if (left === undefined || hasCondition(left, 'terminating', 'down')) return
-  const isAwaited = (pod: ObservedReplica | undefined) => pod?.digest === digest && mayBeMigrating(pod) && mayWait(run)
+  const isAwaited = (pod: ObservedReplica | undefined) => mayBeMigrating(pod) && isDeploy(run) && mayWait(run)
   if (isAwaited(left)) reportWait(`${left.name}, the test pod of an earlier command, may be migrating data`)
   while (isAwaited((await observeWorkload(run, id))?.testPod)) await clock.sleep({ ms: roundMs, signal })
   await testPods.remove({ name: left.name, signal })

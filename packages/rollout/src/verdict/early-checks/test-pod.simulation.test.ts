@@ -67,8 +67,10 @@ test.each(['Ctrl-C', 'kill'] as const)('neither a %s nor the next attempt cuts a
     await cluster.deploy(2, { by, atCall })
     startsInterrupted += cluster.started.length
     await cluster.simulation.pause()
-    await cluster.deploy(2)
-    expect(cluster, `call ${atCall}`).toMatchObject({ cutShort: [], testPods: [], applies: ['api 2'] })
+    const version = 2 + (atCall % 2)
+    await cluster.deploy(version)
+    expect(cluster, `call ${atCall}`).toMatchObject({ cutShort: [], testPods: [] })
+    expect(cluster.versionOf('api')).toBe(version)
   }
   expect(startsInterrupted).toBeGreaterThan(5)
 })
