@@ -98,7 +98,8 @@ test.concurrent('a development chain halts when its ledger is deleted, and a dep
   deleteFiles(place, 'ledger')
   const health = async () => (await place.run(['health'])).stdout
   await expect.poll(health, patiently).toMatch(/unhealthy.*its ledger in \S+ has vanished/s)
-  await place.done(['node', 'backup', '--from', `http://127.0.0.1:${metrics}`, '--to', 'saved'])
+  const [, rescue = ''] = /`windlass (node backup [^`]+)`/.exec(await health()) ?? []
+  await place.done(rescue.split(' '))
   await place.done(['stop', 'node', '--yes', '--accept-quorum-loss'])
   await place.run(['start', 'node'])
   expect(await health()).toContain('`windlass deploy` starts it empty')

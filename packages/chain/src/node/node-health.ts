@@ -217,7 +217,8 @@ export function createNodeHealth(config: ProgramSettings, clock: () => number) {
         clockAheadMs: network.clockAheadMs,
         lastRefusal: lastRefusalOf(watched),
       })
-      const stored = loss ? [check('ledger', false, loss.message)] : live()
+      const rescue = `stopping it deletes the last copy, so first run \`windlass node backup --from http://127.0.0.1:${config.metricsPort} --to backups\``
+      const stored = loss ? [check('ledger', false, `${loss.message}; ${rescue}`)] : live()
       return [...stored, ...watched.listeners(), ...history(watched.awaited.height), ...checks]
     },
   }
