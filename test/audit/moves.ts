@@ -200,7 +200,7 @@ export const moves = {
       await operator.awaitRecovery(problems)
     },
   },
-  /** Windlass restarts the service once more, with its checks. It must not kill it. */
+  /** Windlass restarts a node once more, with its checks, and adopts the store as it runs. It must not kill either. */
   'docker-restart': {
     leaves: 'no problem',
     async play(operator) {
@@ -210,7 +210,8 @@ export const moves = {
       if (problems.length > 0 || operator.stopped.has(name)) return
       const before = machine.runsOf(name)
       await machine.docker('restart', name)
-      await operator.awaitThat(() => machine.runsOf(name).started >= before.started + 2)
+      const starts = name === 'store' ? 1 : 2
+      await operator.awaitThat(() => machine.runsOf(name).started >= before.started + starts)
       await operator.awaitRecovery(problems)
       if (machine.runsOf(name).unended !== before.unended)
         findings.push(`${name} was killed or left down after its restart`)

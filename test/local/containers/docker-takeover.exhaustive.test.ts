@@ -82,6 +82,54 @@ test('after a takeover, the old logs and files are saved, and the commands of co
   expect(shop.inside('db', 'cat /data/rows')).toBe('precious')
 })
 
+test('`compose start` waits for a healthy dependency, a stop wins over a restart, and neither starts anything twice', async () => {
+  await using place = await Place.make()
+  const command = ['sh', '-c', 'echo start >>/starts; exec sleep 600']
+  const healthcheck = { test: ['CMD', 'test', "it's", '=', "it's"], interval: '1s' }
+  using shop = startShop(place, {
+    db: { ...service, command, healthcheck, volumes: ['/data'] },
+    api: { ...service, command, depends_on: { db: { condition: 'service_healthy' } } },
+  })
+  await shop.takeOver()
+  const starts = () => ['api', 'db'].map((name) => shop.inside(name, 'grep -c start /starts'))
+  const untilStopped = async () => {
+    for (const name of ['api', 'db'])
+      await expect.poll(() => shop.windlass('status')).toMatch(new RegExp(`${name}(-0)? +stopped`))
+    expect(shop.running()).toBe('')
+  }
+  const untilHealthy = () => expect.poll(() => shop.windlass('status')).toContain('is healthy')
+
+  shop.compose('stop')
+  await untilStopped()
+  shop.compose('start')
+  await untilHealthy()
+  expect(starts()).toEqual(['2', '2'])
+
+  shop.compose('restart')
+  await untilHealthy()
+  expect(starts()).toEqual(['3', '3'])
+
+  shop.compose('restart')
+  shop.compose('stop')
+  await untilStopped()
+  shop.compose('start')
+  await untilHealthy()
+
+  const before = Number(starts()[0])
+  shop.docker('kill', `${shop.project}-api-1`)
+  await expect.poll(() => Number(starts()[0])).toBe(before + 1)
+})
+
+test('a signer that Docker has started is started again with all checks', async () => {
+  await using place = await Place.make()
+  using shop = startShop(place, {
+    signer: { ...service, command: ['sh', '-c', 'echo start >>/starts; exec sleep 600'] },
+  })
+  await shop.takeOver()
+  shop.docker('restart', `${shop.project}-signer-1`)
+  await expect.poll(() => shop.inside('signer', 'grep -c start /starts')).toBe('3')
+})
+
 test('a deploy restores the tag that a prune has taken, and refuses another PGDATA', async () => {
   await using place = await Place.make()
   const image = `postgres:${basename(place.directory).toLowerCase()}`

@@ -12,6 +12,7 @@ import { askRuntimeLater, type ContainerRuntime } from '../processes/container-r
 import { homeLabel, ownerLabel, removeContainer } from '../processes/containers.ts'
 import { type Care, revisionOf } from '../state/desired-set.ts'
 import { HiddenValues } from '../state/hidden-values.ts'
+import { healthCheckOptions } from './engine-health-check.ts'
 import {
   type ContainerSpec,
   type ContainerStart,
@@ -36,19 +37,12 @@ export async function composeProgram(
   { lastVote }: Care,
 ): Promise<EngineClient> {
   const { home, container } = start
-  const { runtime, owner = '', calls } = container
+  const { runtime, owner = '' } = container
   const permit = lastVote === undefined ? [] : await permitStart(start.launch)
   const compose = { ...described, options: [...described.options, ...permit] }
-  const isCalling = calls.length > 0 && compose.networks.length > 0
   const prepared = await prepareEngine(start, compose)
   if (lastVote !== undefined) requireMounted(lastVote, prepared.mounts)
-  const gateway = isCalling ? (await connectContainer(container)).gateway : undefined
-  const settings = revisionOf({ compose, mounts: prepared.mounts, gateway })
-  const filters = [`label=${ownerLabel}=${owner}`, `label=${settingsLabel}=${settings}`].flatMap((one) => [
-    '--filter',
-    one,
-  ])
-  const unchanged = await askRuntimeLater(runtime, ['ps', '--all', '--quiet', ...filters])
+  const { gateway, settings, unchanged } = await compareSettings(start, compose, prepared.mounts)
   if (unchanged && !(await hasStaleMounts(runtime, unchanged))) {
     await bringBack(container, unchanged)
     return startClient(container)
@@ -60,11 +54,33 @@ export async function composeProgram(
     Object.assign(labels, { [composeLabels.hash]: 'windlass', [composeLabels.isOneOff]: 'False' })
   // `run` would close the input of a container that wants it open. The last vote is read from the created container.
   const mustCreate = compose.options.includes('--interactive=true') || lastVote !== undefined
-  const spec = composeSpec(start, compose, { ...prepared, gateway, labels })
+  const healthCheck = await healthCheckOptions(runtime, compose, prepared)
+  const spec = composeSpec(start, compose, { ...prepared, gateway, labels, healthCheck })
   const client = mustCreate ? undefined : await runClient(spec)
   if (client !== undefined) return client
   await createContainer(spec, start.inherited)
   return startClient(container)
+}
+
+/** Returns the ID of the container that a start would use again, if there is one. */
+export async function unchangedContainer(
+  start: ContainerStart,
+  compose: ComposeContainer,
+): Promise<string | undefined> {
+  const { mounts } = await prepareEngine(start, compose)
+  return (await compareSettings(start, compose, mounts)).unchanged
+}
+
+async function compareSettings({ container }: ContainerStart, compose: ComposeContainer, mounts: readonly Mount[]) {
+  const { runtime, owner = '', calls } = container
+  const isCalling = calls.length > 0 && compose.networks.length > 0
+  const gateway = isCalling ? (await connectContainer(container)).gateway : undefined
+  const settings = revisionOf({ compose, mounts, gateway })
+  const filters = [`label=${ownerLabel}=${owner}`, `label=${settingsLabel}=${settings}`].flatMap((one) => [
+    '--filter',
+    one,
+  ])
+  return { gateway, settings, unchanged: await askRuntimeLater(runtime, ['ps', '--all', '--quiet', ...filters]) }
 }
 
 /** Whether the engine could not start a container because it remembers its volumes at a former data root. */
@@ -97,6 +113,7 @@ export async function prepareEngine(
 interface Creation extends Awaited<ReturnType<typeof prepareEngine>> {
   readonly gateway: string | undefined
   readonly labels: Readonly<Record<string, string>>
+  readonly healthCheck?: readonly string[] | undefined
 }
 
 /** Describes the container of a compose service for the launcher, and writes the file with its variables. */
@@ -142,8 +159,8 @@ export function composeSpec(
       ...Object.entries(labels).map(([key, value]) => `--label=${key}=${value}`),
       // This timeout applies when the engine itself stops the container, as at a shutdown.
       `--stop-timeout=${Math.ceil(compose.stopGraceMs / 1_000)}`,
-      // The supervisor runs the check itself: the engine's option takes only a command for a shell.
-      '--no-healthcheck',
+      // Readiness never depends on this, because the supervisor runs the check itself.
+      ...(creation.healthCheck ?? ['--no-healthcheck']),
     ],
   }
 }

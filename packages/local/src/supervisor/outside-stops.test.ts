@@ -52,10 +52,11 @@ test.each([
   ['start stop', '', 'stop'],
   ['start stop', 'restart', 'restart'],
   ['start stop start', '', 'restart'],
+  ['stop start stop', 'restart stop', 'stop'],
   ['start', '', undefined],
 ])('after the events "%s" and the late event "%s", the end of a container counts as %s', async (events, late, end) => {
   const home = homeWithDocker(`case "$*" in
-    *event=restart) grep -q inspect calls && echo ${late};;
+    *event=restart) printf '%s\\n' ${events}; if grep -q inspect calls; then printf '%s\\n' ${late}; fi;;
     events*) printf '%s\\n' ${events};;
     ps*) echo id;;
   esac`)

@@ -14,14 +14,18 @@ import type { RunnerContext } from './runner-context.ts'
 /** The engine reports the stop, and the start of a restart, a moment after the container has ended. */
 const reportMs = 2_000
 
+/** Offers the running container with this ID to the supervisor, which answers whether it may keep running. */
+export type Adopt = (id: string) => Promise<boolean>
+
 /**
  * Finds out whether a user has ended the container of a compose service, and records a stop. An engine that shuts down answers no
- * more and forgets its events, so that is no stop. A restarted container is drained, to start again with all checks.
+ * more and forgets its events, so that is no stop. A restarted container that is not adopted is drained, to start again with all checks.
  */
 export async function followOutsideEnd(
   { home, log }: RunnerContext,
   { name, startedAtMs, stopGraceMs }: ReplicaStatus,
   launch: Launch | undefined,
+  adopt?: Adopt,
 ): Promise<'stop' | 'restart' | undefined> {
   const container = launch?.container
   if (!launch || container?.compose === undefined || container.runtime !== 'docker' || startedAtMs === null)
@@ -40,12 +44,14 @@ export async function followOutsideEnd(
     reserveNameOnceFree(container, AbortSignal.timeout(reportMs)),
   ])
   // The engine answers the question for a refusal only after a slow start, so the one for a restart comes last.
-  const isStop =
-    events.at(-1) === 'stop' && !(await wasStartRefused(launch)) && (await eventsOf(['restart'])).length === 0
-  if (!isStop) {
+  const endsWithStop = async () =>
+    !(await wasStartRefused(launch)) && (await eventsOf(['stop', 'start', 'restart'])).at(-1) === 'stop'
+  if (events.at(-1) !== 'stop' || !(await endsWithStop())) {
     const running = await runningIdOf(container)
+    if (running && (await adopt?.(running))) return 'restart'
     if (running) await drainJustStarted({ ...container, name: running }, stopGraceMs)
-    return events.includes('stop') ? 'restart' : undefined
+    // A restarted container that no longer runs has crashed, or a stop has followed.
+    if (running !== '' || !(await endsWithStop())) return events.includes('stop') ? 'restart' : undefined
   }
   try {
     if (!isStopped(home, name)) recordStop(home, name, 'engine')
@@ -56,18 +62,24 @@ export async function followOutsideEnd(
 }
 
 /**
- * Ends the stop of a compose service whose container a user has started. It stops again, to start with all checks.
- * A second signer stays stopped, because its start needs a consent.
+ * Ends the stop of a compose service whose container a user has started. Unless it is adopted, it stops again, to start with all
+ * checks. A second signer stays stopped, because its start needs a consent.
  */
-export async function followOutsideStart(home: Home, replica: DesiredReplica): Promise<void> {
+export async function followOutsideStart(
+  home: Home,
+  replica: DesiredReplica,
+  adopt?: Adopt,
+): Promise<'adopted' | undefined> {
   const { name, launch, care } = replica
   const { container } = launch
-  if (container?.compose === undefined) return
+  if (container?.compose === undefined) return undefined
   const running = await runningIdOf(container)
+  if (running && (await adopt?.(running))) return 'adopted'
   const isDrained = running && (await drainJustStarted({ ...container, name: running }, care.stopGraceMs))
   if (isDrained && !isStoppedForKey(home, name)) endStopFromOutside(home, name)
   // `docker container prune` removes the reservation.
   if (running === '') await reserveName(home, replica)
+  return undefined
 }
 
 /** The ID is empty if the service does not run. Its name may belong to a reservation by now, or to a container of compose. */

@@ -14,10 +14,10 @@ import { recordSetupRepeated } from '../state/lost-setups.ts'
 import { withSecretVariables } from '../state/secret-files.ts'
 import { exitedDetail, type ProcessExit, type ReplicaStatus } from '../state/set-status.ts'
 import { isMigration } from '../state/start-rules.ts'
-import { isHeldByVoteGuard, isStopped, isStoppedOutside } from '../state/stops.ts'
+import { endStopFromOutside, isHeldByVoteGuard, isStopped, isStoppedOutside } from '../state/stops.ts'
+import { type Adoptable, adoptContainer, findAdoptable } from './adopt-container.ts'
 import { checkRun } from './check-run.ts'
-import { closeGate, closeGateDuring, limitHold, openGate, withHold } from './client-gate.ts'
-import { containerChecks } from './container-checks.ts'
+import { closeGate, closeGateDuring } from './client-gate.ts'
 import { recordEngineOutage } from './engine-outage.ts'
 import { findLostVote, rememberData } from './guards/data-guard.ts'
 import { findFirstObstacle } from './guards/first-obstacle.ts'
@@ -36,7 +36,8 @@ import { adoptProcess, drainReplica, startProcess, untilLogged } from './run-pro
 import type { RunnerContext, SetFacts, StartObstacle } from './runner-context.ts'
 import { JobSchedule } from './schedule.ts'
 import { hasLostNetwork } from './shared-network.ts'
-import { type HealthFinding, starting, unprobed, watchHealth } from './watch-health.ts'
+import { type HealthFinding, starting, unprobed } from './watch-health.ts'
+import { watchRun } from './watch-run.ts'
 
 const keptExits = 20
 /** Interval for checking the log size: a process writes its log without notifying the supervisor. */
@@ -186,7 +187,13 @@ export class ReplicaRunner {
         return this.#find(completed, { startedAtMs: Date.now() })
       }
       const start = { set: this.#set, wanted, status: this.#status }
-      const obstacle = await findFirstObstacle(this.#context, start, this.#job)
+      const adopt = async (id: string) => {
+        const found = await findAdoptable(this.#context, { ...start, id })
+        if (found === undefined) return false
+        endStopFromOutside(home, name)
+        return this.#adopt(found).then(() => true)
+      }
+      const obstacle = await findFirstObstacle(this.#context, start, { isManual: this.#job.isManual, adopt })
       if (this.#wanted !== wanted) return
       if (obstacle !== undefined) return this.#holdBack(obstacle)
       const launch = withSecretVariables(home, wanted.launch)
@@ -214,6 +221,14 @@ export class ReplicaRunner {
       const detail = maskSecrets(home, describeError(error).message)
       this.#holdBack({ finding: { state: 'failed', reason: 'StartFailed', detail }, retryMs: failedStartRetryMs })
     }
+  }
+
+  #adopt(found: Adoptable): Promise<void> {
+    const onStarted = (handle: ProcessHandle, run: number) => {
+      this.#started(found.wanted, handle, run, found.startedAtMs)
+      this.#update({ startedAtMs: found.startedAtMs })
+    }
+    return adoptContainer(this.#context, found, { lastRun: this.#status.run, onStarted })
   }
 
   #holdBack({ finding, retryMs }: StartObstacle): void {
@@ -263,27 +278,9 @@ export class ReplicaRunner {
   }
 
   #watch(run: Run, wanted: DesiredReplica): void {
-    run.watch.abort()
-    run.watch = new AbortController()
-    run.wanted = wanted
-    const { signal } = run.watch
-    const { care, launch } = wanted
-    const onFinding = (finding: HealthFinding) => {
-      if (finding.state === 'ready' && !run.wasReady) openGate(this.#context.home, launch)
-      run.wasReady ||= finding.state === 'ready'
-      if (finding.state === 'ready') this.#context.writes.started(wanted.name)
-      this.#find(withHold(finding, run))
-    }
-    void limitHold(this.#context.home, run, {
-      setId: this.#set.id,
-      lastExitMs: this.#status.exits.at(-1)?.endedAtMs ?? 0,
-    })
-    const checks = containerChecks(this.#context.home, wanted, { signal, onFinding })
-    const mask = (text: string) => maskSecrets(this.#context.home, text)
-    const directories = [this.#context.home.root, launch.dataDirectory]
-    void watchHealth({ care, ports: launch.ports, directories, mask, ...checks, signal, onFinding }).then((unwell) =>
-      this.#endRun(run, unwell),
-    )
+    const options = { wanted, setId: this.#set.id, lastExitMs: this.#status.exits.at(-1)?.endedAtMs ?? 0 }
+    const report = (finding: HealthFinding) => this.#find(finding)
+    void watchRun(this.#context, run, { ...options, report }).then((unwell) => this.#endRun(run, unwell))
   }
 
   /** One step in the supervision of a running process. */
@@ -317,16 +314,23 @@ export class ReplicaRunner {
     const end = await closeGateDuring(home, run, drain)
     await untilLogged(run.handle)
     ifReadable(() => shrinkOnFullDisk(home, name, this.#status.run))
-    const byUser = cause === 'exited' ? await followOutsideEnd(this.#context, this.#status, run.launch) : undefined
+    let kept: Adoptable | undefined
+    const keep = async (id: string) => {
+      if (this.#wanted?.revision !== run.revision || isStopped(home, name)) return false
+      kept = await findAdoptable(this.#context, { id, wanted: this.#wanted, set: this.#set })
+      return kept !== undefined
+    }
+    const byUser = cause === 'exited' && (await followOutsideEnd(this.#context, this.#status, run.launch, keep))
     if (run.wanted) await rememberData(this.#context, run.wanted)
     // A container that runs after a stop through Docker was started by a user, and `findHold` follows that start.
-    if (this.#wanted === undefined || !isStoppedOutside(home, name)) stopContainer(home, name)
+    if (!kept && (this.#wanted === undefined || !isStoppedOutside(home, name))) stopContainer(home, name)
     if (run.wanted) await reserveName(home, run.wanted)
     writes.ended(name)
     this.#context.files.exchange(this.#set.id, name)
     this.#place.close()
     this.#draining = false
     this.#conclude(run, end, byUser === 'restart' ? 'stopped' : cause)
+    if (kept) await this.#adopt(kept)
   }
 
   #conclude(run: Run, end: EndOfProcess, cause: ProcessExit['cause']): void {

@@ -1,3 +1,4 @@
+import type { Adopt } from '../outside-stops.ts'
 import type { RunnerContext, StartObstacle } from '../runner-context.ts'
 import { endPredecessors } from './compose-obstacle.ts'
 import { undoFailedReplacement } from './failed-replacement.ts'
@@ -9,12 +10,12 @@ import { findGuardObstacle } from './vote-guard.ts'
 export async function findFirstObstacle(
   { home, running, powerCut }: RunnerContext,
   start: SignerStart,
-  { isManual }: { readonly isManual: boolean },
+  { isManual, adopt }: { readonly isManual: boolean; readonly adopt: Adopt },
 ): Promise<StartObstacle | undefined> {
   const { set, wanted } = start
   await undoFailedReplacement(home, set.id, wanted)
   return (
-    (await findHold(home, wanted, { ignoresStop: isManual })) ??
+    (await findHold(home, wanted, { ignoresStop: isManual, adopt })) ??
     findGuardObstacle(home, set.id, wanted) ??
     (await endPredecessors(home, set.id, wanted)) ??
     (await findStartObstacle(home, wanted, running)) ??

@@ -12,8 +12,9 @@ import { isLocked } from '../../state/lease-holder.ts'
 import { lostData } from '../../state/missing-data.ts'
 import { pauseOf } from '../../state/pauses.ts'
 import { isStopped } from '../../state/stops.ts'
-import { followOutsideStart } from '../outside-stops.ts'
+import { type Adopt, followOutsideStart } from '../outside-stops.ts'
 import type { RunningReplicas, StartObstacle } from '../runner-context.ts'
+import { starting } from '../watch-health.ts'
 import { findMissingData } from './data-guard.ts'
 import { restoreLostStops } from './lost-stops.ts'
 
@@ -28,7 +29,7 @@ const engineRetryMs = 2_000
 export async function findHold(
   home: Home,
   wanted: DesiredReplica,
-  { ignoresStop = false } = {},
+  { ignoresStop = false, adopt }: { readonly ignoresStop?: boolean; readonly adopt?: Adopt } = {},
 ): Promise<StartObstacle | undefined> {
   const { name: replica, launch } = wanted
   const pause = pauseOf(home, replica)
@@ -37,7 +38,8 @@ export async function findHold(
   if (ignoresStop) return undefined
   if (hasFoundDoppelganger(wanted)) return { finding: stopped, retryMs: pauseRetryMs }
   if (!isStopped(home, replica) && !isLocked(home)) restoreLostStops(home)
-  if (isStopped(home, replica)) await followOutsideStart(home, wanted)
+  if (isStopped(home, replica) && (await followOutsideStart(home, wanted, adopt)) === 'adopted')
+    return { finding: starting, retryMs: 0 }
   const retryMs = launch.container?.compose ? engineRetryMs : pauseRetryMs
   return isStopped(home, replica) ? { finding: stopped, retryMs } : undefined
 }
