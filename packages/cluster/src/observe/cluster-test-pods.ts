@@ -59,11 +59,12 @@ export class ClusterTestPods implements TestPods {
     const pod = this.#started.get(name)
     this.#started.delete(name)
     await requestDeletion(connection, `${podsPath(this.#scope)}/${name}`, {}, { signal })
-    if (isUrgent || pod === undefined) return
+    if (isUrgent) return
     // The watch may not show the deletion yet. A pod on a lost machine is never seen to end.
     const isRunning = ({ metadata }: LiveObject) =>
       metadata.name === name && (!metadata.deletionTimestamp || timeMs(metadata.deletionTimestamp) > connection.now())
     while ((await this.#pods(signal)).some(isRunning)) await delay(lookMs, undefined, { signal })
+    if (pod === undefined) return
     // A ReplicaSet whose pod is refused tries again ever more slowly.
     await this.#create(pod, { dryRun: 'All' }, signal).catch(async (error: unknown) => {
       if (!isRefusal(error)) throw error

@@ -29,7 +29,7 @@ export function reviewStoppedPods(context: PlanContext, { id }: Resource, { to, 
   const limit = unavailableLimitOf(to) ?? Number.POSITIVE_INFINITY
   if (replicas !== 'restart' || stopped.length < limit || !running.some(serves)) return
   const names = stopped.map(({ name }) => name)
-  const why = `Kubernetes updates no pod of StatefulSet ${nameInId(id)} while ${names.join(', ')} is stopped`
+  const why = `Kubernetes updates no pod of StatefulSet ${nameInId(id)} while ${names.join(', ')} ${names.length === 1 ? 'is' : 'are'} stopped`
   const hint = `Run \`windlass start ${names.join(' ')}\`, or raise its \`maxUnavailable\`.`
   if (context.refusesRiskyChanges) context.obstacles.push({ resource: id, code: 'ROLLOUT_IMMUTABLE', why, hint })
   else context.warnings.push(`${why}. ${hint}`)

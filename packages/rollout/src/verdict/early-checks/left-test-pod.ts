@@ -13,8 +13,8 @@ export function mayBeMigrating(pod: ObservedReplica | undefined): boolean {
 }
 
 /**
- * Deletes the test pod that a killed command has left, before its Deployment changes. In a deploy, it first finishes its
- * start, or reaches its deadline.
+ * Deletes the test pod that a killed command has left, before its Deployment changes. A deploy lets it finish its
+ * start or reach its deadline, and then waits for its end.
  */
 export async function endLeftTestPod(
   run: VerifiedRun,
@@ -23,9 +23,9 @@ export async function endLeftTestPod(
 ): Promise<void> {
   const { before, clock, signal } = run
   const left = before.resources.find((one) => one.id === id)?.testPod
-  if (left === undefined || hasCondition(left, 'terminating', 'down')) return
+  if (left === undefined) return
   const isAwaited = (pod: ObservedReplica | undefined) => mayBeMigrating(pod) && isDeploy(run) && mayWait(run)
   if (isAwaited(left)) reportWait(`${left.name}, the test pod of an earlier command, may be migrating data`)
   while (isAwaited((await observeWorkload(run, id))?.testPod)) await clock.sleep({ ms: roundMs, signal })
-  await testPods.remove({ name: left.name, signal })
+  await testPods.remove({ name: left.name, isUrgent: !isDeploy(run), signal })
 }
