@@ -1,6 +1,7 @@
 import { open, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
+import { systemCode } from '@windlass/errors/describe-error'
 import { WorkQueue } from './work-queue.ts'
 
 /** The file to which LevelDB appends. A write to it still succeeds after it was deleted. */
@@ -45,7 +46,7 @@ async function openNewerLog(directory: string, than: number) {
     if (newest === undefined || newest.number <= than) return undefined
     return { number: newest.number, file: await open(join(directory, newest.name)) }
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined
+    if (systemCode(error) === 'ENOENT') return undefined
     throw error
   }
 }

@@ -1,4 +1,5 @@
 import { type ComposeContainer, commandProbeSchema } from '@windlass/interfaces/container-settings'
+import { shellQuoted } from '@windlass/interfaces/shell-quoted'
 import { askRuntimeLater, type ContainerRuntime } from '../processes/container-runtime.ts'
 
 const shell = '/bin/sh'
@@ -15,7 +16,7 @@ export async function healthCheckOptions(
   const probe = commandProbeSchema.safeParse(health).data
   if (runtime !== 'docker' || probe === undefined) return undefined
   if (probe.command[0] !== shell && !(await hasShell(image))) return undefined
-  const words = probe.command.map((word) => `'${reveal(word).replaceAll("'", "'\\''")}'`)
+  const words = probe.command.map((word) => shellQuoted(reveal(word)))
   return [
     `--health-cmd=exec ${words.join(' ')}`,
     `--health-interval=${Math.ceil(probe.intervalMs)}ms`,

@@ -43,14 +43,16 @@ export function lacksChain(dataDirectory: string): boolean {
  * deleted, but the node refuses to start if only other files of the database are missing.
  */
 function hasDatabase(dataDirectory: string): boolean {
-  const names = ifReadable(() => listFiles(join(dataDirectory, ledgerDirectory))) ?? []
-  return names.some((name) => /^\d+\.log$/.test(name))
+  return ledgerFiles(dataDirectory).some((name) => /^\d+\.log$/.test(name))
 }
 
 /** Whether a ledger without a log still has tables, which hold its older blocks. */
 export function hasOlderBlocks(dataDirectory: string): boolean {
-  const names = ifReadable(() => listFiles(join(dataDirectory, ledgerDirectory))) ?? []
-  return names.some((name) => name.endsWith('.ldb'))
+  return ledgerFiles(dataDirectory).some((name) => name.endsWith('.ldb'))
+}
+
+function ledgerFiles(dataDirectory: string): readonly string[] {
+  return ifReadable(() => listFiles(join(dataDirectory, ledgerDirectory))) ?? []
 }
 
 /** Makes the node that starts in this directory produce no block until a peer has supplied a chain as high as `head`. */

@@ -13,16 +13,18 @@ import type { RollbackChoice } from '../records/rollback-destination.ts'
 export class ReplicasByHand {
   readonly #observation: RollbackChoice['observation']
   readonly #present: DescribedRelease | undefined
+  readonly #deployments: readonly Resource[]
 
   constructor({ releases, observation }: RollbackChoice) {
     this.#observation = observation
     this.#present = observation && presentRelease(releases, observation)
+    this.#deployments = this.#present ? keylessDeployments(this.#present) : []
   }
 
   /** Returns the replicas of a component of the kind `service`, if they were set by hand. */
   ofService(name: string): number | undefined {
     if (this.#settingsOf(name)?.kind !== 'service') return undefined
-    const deployments = this.#deploymentsOf(name)
+    const deployments = this.#deployments.filter(({ component }) => component === name)
     return deployments.length === 1 ? this.#replicasOf(deployments[0]) : undefined
   }
 
@@ -30,7 +32,7 @@ export class ReplicasByHand {
   inManifest(resource: Resource): Resource {
     const { id, component } = resource
     if (!['chart', 'manifests'].includes(this.#settingsOf(component)?.kind ?? '')) return resource
-    const replicas = this.#replicasOf(this.#deploymentsOf(component).find((one) => one.id === id))
+    const replicas = this.#replicasOf(this.#deployments.find((one) => one.id === id && one.component === component))
     const described = scalingOf(resource.body).replicas
     if (replicas === undefined || described === undefined || replicas === described) return resource
     const object = objectBody(resource.body)
@@ -50,19 +52,14 @@ export class ReplicasByHand {
     return storedStack(this.#present?.description).components[name]
   }
 
-  #deploymentsOf(name: string): readonly Resource[] {
-    const present = this.#present
-    if (
-      present === undefined ||
-      holdersOf(present).some(({ component, signs }) => component === name && maySign(signs))
-    )
-      return []
-    return present.rendered.resources.filter(({ id, component }) => component === name && isKind(id, 'Deployment'))
-  }
-
   #replicasOf(deployment: Resource | undefined): number | undefined {
     const described = deployment && scalingOf(deployment.body).replicas
     const desired = this.#observation?.resources.find(({ id }) => id === deployment?.id)?.desiredReplicas
     return described !== undefined && desired && desired !== described ? desired : undefined
   }
+}
+
+function keylessDeployments(release: DescribedRelease): readonly Resource[] {
+  const signing = new Set(holdersOf(release).flatMap(({ component, signs }) => (maySign(signs) ? component : [])))
+  return release.rendered.resources.filter(({ id, component }) => isKind(id, 'Deployment') && !signing.has(component))
 }

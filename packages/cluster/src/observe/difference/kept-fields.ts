@@ -1,3 +1,4 @@
+import { shellQuoted } from '@windlass/interfaces/shell-quoted'
 import { isOfUserFiles } from '@windlass/target/object-traits'
 import type { Resource } from '@windlass/target/resource'
 import { type FieldSet, type OwnedField, ownerOfField, sortAddedFields } from '../../api/live/added-fields.ts'
@@ -60,5 +61,5 @@ function removingPatch([key = '', ...below]: readonly string[]): object {
 }
 
 function quoted(word: string): string {
-  return /^[\w@:/.-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
+  return /^[\w@:/.-]+$/.test(word) ? word : shellQuoted(word)
 }

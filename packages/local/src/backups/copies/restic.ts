@@ -8,6 +8,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { systemCode } from '@windlass/errors/describe-error'
 import { isRecord, jsonFieldsIn } from '@windlass/interfaces/json-text'
 import { maskValues } from '@windlass/interfaces/secret-names'
+import { shellQuoted } from '@windlass/interfaces/shell-quoted'
 import type { PlacedCommand } from '../placed-command.ts'
 import { runOnKill } from '../run-on-kill.ts'
 
@@ -117,12 +118,13 @@ const sourceArguments = [
 ]
 
 function sourceSetup({ env, cwd }: PlacedCommand, ofRestic: readonly string[]): string {
-  const quoted = (text: string) => `'${text.replaceAll("'", String.raw`'\''`)}'`
   const isShellName = (name: string) => /^[a-z_]\w*$/i.test(name)
   return [
     `unset WINDLASS_SOURCE_SETUP ${ofRestic.filter(isShellName).join(' ')}`,
-    ...Object.entries(env).flatMap(([name, value]) => (isShellName(name) ? `export ${name}=${quoted(value)}` : [])),
-    `cd ${quoted(cwd)}`,
+    ...Object.entries(env).flatMap(([name, value]) =>
+      isShellName(name) ? `export ${name}=${shellQuoted(value)}` : [],
+    ),
+    `cd ${shellQuoted(cwd)}`,
   ].join('\n')
 }
 
