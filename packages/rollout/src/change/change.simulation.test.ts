@@ -183,7 +183,10 @@ describe('a rollback with data', () => {
       ends.add(
         await shop.type(deploy).then(
           () => `schemas ${shop.schemas}`,
-          ({ code }) => code,
+          ({ code, hint }) => {
+            expect(hint).toMatch(/To give it up, run `windlass restore [a-z-]+ --undo/)
+            return code
+          },
         ),
       )
       expect([...shop.harms], `call ${killAt}`).toEqual([])

@@ -14,7 +14,6 @@ import {
 } from '../run/choose-backups.ts'
 import { deletedVolumes, requireReplaced } from '../run/volume-operations.ts'
 import { breakWarning, readBreaks } from '../store/data-breaks.ts'
-import { unfinishedChange } from '../store/open-change.ts'
 import {
   type ComponentRestore,
   changeOf,
@@ -22,6 +21,7 @@ import {
   type Restore,
   readRestore,
   replicasOf,
+  unfinishedChange,
 } from '../store/restore-record.ts'
 import type { FilesOf } from './release/release-context.ts'
 
@@ -79,7 +79,7 @@ export async function restoreToMake(step: RestoreChoice): Promise<readonly Compo
   // A change that is continued must not replace its own result, which would take the way back.
   if (last?.id === step.id && last.state === 'restored') return [{ backedUp: whole(step), restore: last }]
   const whose = last && last.id !== step.rollbackId && (await changeOf(last, { records: target.records, signal }))
-  if (whose) throw unfinishedChange(whose)
+  if (whose) throw await unfinishedChange(whose, { records: target.records, signal })
   if (last !== undefined && last.state !== 'restored') {
     // An unfinished restore of another command may be of another backup.
     if (step.rollbackId && last.id !== step.rollbackId) throw openRestore(component, last)

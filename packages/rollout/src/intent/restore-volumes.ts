@@ -18,7 +18,7 @@ import { noRestore } from '../run/volume-operations.ts'
 import { type ConsentFlags, consentsOf } from '../store/consent.ts'
 import { readWaitingClients } from '../store/held-clients.ts'
 import { readOpenChange, restoreIdOf, writeOpenChange } from '../store/open-change.ts'
-import { type ComponentRestore, hasRestores, readRestore, replicasOf } from '../store/restore-record.ts'
+import { type ComponentRestore, readRestore, replicasOf, restoredBy } from '../store/restore-record.ts'
 import type { TargetAccess } from '../store/target-context.ts'
 import { type ActionFacts, type ActionResult, actionIntent } from './action-intent.ts'
 import { appliedRendered } from './applied-rendered.ts'
@@ -155,7 +155,7 @@ function choiceArguments({ atMs, from, formerName, machine, clients }: RestoreRe
 async function closeIfUndone({ target: { records }, signal }: TargetAccess): Promise<void> {
   const stored = { records, signal }
   const open = await readOpenChange(stored)
-  if (open?.isIndivisible && !(await hasRestores(open, stored))) await writeOpenChange(stored, undefined)
+  if (open?.isIndivisible && (await restoredBy(open, stored)).length === 0) await writeOpenChange(stored, undefined)
 }
 
 /** Makes one plan for several components, each of which may have its own choice of a backup. */

@@ -25,7 +25,7 @@ import { afterOrdinaryStarts } from '../safety/data/migration-rule.ts'
 import { noConsents } from '../store/consent.ts'
 import { readHeldClients } from '../store/held-clients.ts'
 import { restoreIdOf } from '../store/open-change.ts'
-import { hasRestores, type Restore } from '../store/restore-record.ts'
+import { type Restore, restoredBy } from '../store/restore-record.ts'
 import { addRunningChecks } from '../verdict/open-checks/stored-checks.ts'
 import { type ActionFacts, type ActionResult, actionIntent } from './action-intent.ts'
 import { appliedRendered } from './applied-rendered.ts'
@@ -84,7 +84,7 @@ export async function rollBackWithData(
     await afterOrdinaryStarts(held, () => rehearse(held, rollback.programs(restored), consents))
     const data = await change(held, intent, { consents })
     if (data.state !== 'done' && data.state !== 'unchanged') {
-      if (!(await hasRestores(hold, { ...stored, signal: hold.lost }))) await hold.close()
+      if ((await restoredBy(hold, { ...stored, signal: hold.lost })).length === 0) await hold.close()
       return { data }
     }
     await hold.open()

@@ -1,4 +1,3 @@
-import { CodedError } from '@windlass/errors/coded-error'
 import { defineRecord, type StoredRecords } from '@windlass/target/stored-record'
 import { z } from 'zod'
 import { commandSchema, commandText } from './command.ts'
@@ -45,10 +44,4 @@ export function restoreIdOf({ startedAtMs }: Pick<OpenChange, 'startedAtMs'>): s
 /** Says how to go on with a change, as a clause: "run `windlass restart api` to continue". */
 export function continuation({ command }: OpenChange): string {
   return `run ${command ? `\`windlass ${commandText(command)}\`` : 'the same command'} to continue`
-}
-
-export function unfinishedChange(open: OpenChange): CodedError {
-  return new CodedError('ROLLOUT_RESTORE_OPEN', `\`${open.what}\` is not finished.`, {
-    hint: `Programs and data must move together, so ${continuation(open)}. To give it up, run \`windlass restore NAME --undo\` for each of its components, and deploy.`,
-  })
 }

@@ -8,7 +8,7 @@ import type { BackedUpComponent, BackedUpReplica } from '@windlass/target/volume
 import { dataSourceSchema } from '@windlass/target/volumes'
 import { z } from 'zod'
 import { openChoice } from './lacking-directories.ts'
-import { type OpenChange, readOpenChange, restoreIdOf, unfinishedChange } from './open-change.ts'
+import { continuation, type OpenChange, readOpenChange, restoreIdOf } from './open-change.ts'
 
 const volumeSchema = z.object({
   claim: z.string(),
@@ -153,7 +153,7 @@ export async function openRestores(
     if (damage) return (await isReady(target, component, signal)) ? [] : damage
     if (restore === undefined || restore.state === 'restored') return []
     const whole = restore.state === 'undoing' ? undefined : await changeOf(restore, { records, signal })
-    return whole ? unfinishedChange(whole) : openRestore(component, restore)
+    return whole ? unfinishedChange(whole, { records, signal }) : openRestore(component, restore)
   })
   return (await Promise.all(open)).flat()
 }
@@ -183,16 +183,24 @@ export async function changeOf(restore: Restore, stored: StoredRecords): Promise
   return open?.isIndivisible && restoreIdOf(open) === restore.id ? open : undefined
 }
 
-/** Whether any restore of a change has begun, and was not given up since. */
-export async function hasRestores(
+/** Names the components whose restore a change has begun, unless that was given up since. */
+export async function restoredBy(
   change: Pick<OpenChange, 'startedAtMs'>,
   { records, signal }: StoredRecords,
-): Promise<boolean> {
-  const names = await records.list({ prefix, signal })
-  const restores = names.map((name) =>
-    readRestore({ records, purpose: 'restore', component: name.slice(prefix.length), signal }).catch(ignoreDamage),
+): Promise<readonly string[]> {
+  const components = (await records.list({ prefix, signal })).map((name) => name.slice(prefix.length))
+  const restores = await Promise.all(
+    components.map((component) => readRestore({ records, purpose: 'restore', component, signal }).catch(ignoreDamage)),
   )
-  return (await Promise.all(restores)).some((restore) => restore?.id === restoreIdOf(change))
+  return components.filter((_, index) => restores[index]?.id === restoreIdOf(change))
+}
+
+export async function unfinishedChange(open: OpenChange, stored: StoredRecords): Promise<CodedError> {
+  const undos = (await restoredBy(open, stored)).map((component) => `windlass restore ${component} --undo`)
+  const givingUp = undos.length > 0 ? ` To give it up, run \`${undos.join(' && ')}\`, and deploy.` : ''
+  return new CodedError('ROLLOUT_RESTORE_OPEN', `\`${open.what}\` is not finished.`, {
+    hint: `Programs and data must move together, so ${continuation(open)}.${givingUp}`,
+  })
 }
 
 /** A restore that is new, or that an earlier command has begun. `backedUp` has all replicas of the component. */

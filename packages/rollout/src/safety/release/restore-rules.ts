@@ -1,8 +1,7 @@
 import { runsJob } from '../../records/job-runs.ts'
 import { undoneJobs } from '../../records/restored-jobs.ts'
 import { readStandingChange } from '../../records/standing-change.ts'
-import { unfinishedChange } from '../../store/open-change.ts'
-import { openRestores } from '../../store/restore-record.ts'
+import { openRestores, unfinishedChange } from '../../store/restore-record.ts'
 import type { ReleaseRule } from './release-facts.ts'
 
 /** No release runs while a restore is unfinished, because its claims may be missing. */
@@ -18,12 +17,13 @@ export const restoresAreFinished: ReleaseRule = {
 /** A release takes the place of a change that has restored data only if it repeats the migrations that this data lacks. */
 export const dataFitsPrograms: ReleaseRule = {
   async riskOf({ changeContext, plan, rendered, description, releases }) {
-    const open = await readStandingChange({ records: changeContext.target.records, signal: changeContext.signal })
+    const stored = { records: changeContext.target.records, signal: changeContext.signal }
+    const open = await readStandingChange(stored)
     if (!open?.isIndivisible || open.by === changeContext.holder) return undefined
     const isRun = (id: string) =>
       plan.rendered.resources.some((one) => one.id === id && runsJob(plan, one.component, releases))
     return (await undoneJobs(changeContext, { rendered, description }, releases)).every(isRun)
       ? undefined
-      : unfinishedChange(open)
+      : unfinishedChange(open, stored)
   },
 }
