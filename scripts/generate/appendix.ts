@@ -6,13 +6,12 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { commandReference, consentsTable, sharedOptionsTable } from './command-tables.ts'
-import { maturityTable, passesTable } from './maturity-table.ts'
+import { maturityTable } from './maturity-table.ts'
 import { causesTable, decisionsTable, errorEntries, openChecksTable } from './problem-tables.ts'
 import { settingsTable } from './stack-tables.ts'
 
 /** The pages with generated parts, relative to the repository. */
 export const appendixPages = [
-  'docs/development/releasing.md',
   'docs/errors.md',
   'docs/operate/roll-back.md',
   'docs/reference/causes.md',
@@ -30,7 +29,6 @@ const generators: Readonly<Record<string, () => string>> = {
   errors: errorEntries,
   maturity: maturityTable,
   openChecks: openChecksTable,
-  passes: passesTable,
   sharedOptions: sharedOptionsTable,
 }
 

@@ -17,23 +17,8 @@ export function maturityTable(): string {
   )
 }
 
-/** Formats the commit at which each suite has passed for this version. */
-export function passesTable(): string {
-  const passes = readPasses()
-  const suites = parts.flatMap((part) => part.suites ?? []).toSorted()
-  const byCommit = Map.groupBy(suites, (suite) => commitOfPass(passes[suite], manifest.version) ?? '**no pass**')
-  return table(
-    ['commit', `suites of ${manifest.version}`],
-    [...byCommit].map(([commit, names]) => [commit, names.join(', ')]),
-  )
-}
-
 /** Returns the status of a part. It is unconfirmed while one of its suites has no pass for the version. */
 export function statusOf({ status, suites = [] }: Part, passes: Passes, version: string): string {
   if (status === 'experimental') return '**experimental**'
-  return suites.every((suite) => commitOfPass(passes[suite], version)) ? status : '**unconfirmed**'
-}
-
-function commitOfPass(pass: Passes[string] | undefined, version: string): string | undefined {
-  return pass?.version === version ? pass.commit : undefined
+  return suites.every((suite) => passes[suite]?.version === version) ? status : '**unconfirmed**'
 }
