@@ -68,18 +68,77 @@ test('after a takeover, the old logs and files are saved, and the commands of co
   for (const path of ['', 'output.log', 'files/etc/issue']) expect(statSync(join(saved, path)).mode & 0o077).toBe(0)
   expect(shop.docker('images', '--quiet', '--filter=dangling=true')).toBe(images)
 
-  for (const habit of ['restart', 'run --rm -T api true', 'up --detach']) {
+  for (const habit of ['restart', 'up --detach --force-recreate']) {
     expect(shop.existing(), habit).toBe('api db')
     shop.compose(...habit.split(' '))
     await expect.poll(() => shop.inside('db', 'cat /data/rows'), { message: habit }).toBe('precious')
     await expect.poll(shop.running, { message: habit }).toBe('api db')
-    await shop.takeOver()
+    await place.done(['up', '--detach', '--boot=false'])
     expect(shop.inside('db', 'cat /data/rows'), habit).toBe('precious')
   }
 
   await place.done(['down', '--yes'])
   shop.compose('up', '--detach')
   expect(shop.inside('db', 'cat /data/rows')).toBe('precious')
+})
+
+test('`compose up` and `run` restart nothing that is up to date, also after a rollback', async () => {
+  await using place = await Place.make()
+  place.write('web/Dockerfile', `FROM ${nodeImage}\nENV BUILT=1\n`)
+  place.write('web.env', 'TOKEN=from-a-file\n')
+  engineOf(place).docker('build', `--tag=${engineOf(place).project}-web`, 'web')
+  using shop = startShop(place, { web: { ...service, image: undefined, build: 'web', env_file: 'web.env' } })
+  await shop.takeOver()
+  const starts = () =>
+    ['api', 'db', 'web'].map((name) =>
+      shop.docker('inspect', '--format={{.Id}} {{.State.StartedAt}}', `${shop.project}-${name}-1`),
+    )
+  const expectNoRestart = async () => {
+    const before = starts()
+    shop.compose('up', '--detach')
+    shop.compose('run', '--rm', '-T', 'api', 'true')
+    shop.compose('run', '--rm', '-T', 'db', 'true')
+    expect(await shop.windlass('up --detach --boot=false')).toMatch(/^0 /)
+    expect([starts(), shop.inside('db', 'cat /data/rows')]).toEqual([before, 'precious'])
+  }
+  await expectNoRestart()
+
+  place.write('web.env', 'TOKEN=another\n')
+  await place.done(['deploy'])
+  await place.done(['rollback', '--yes'])
+  place.write('web.env', 'TOKEN=from-a-file\n')
+  await expectNoRestart()
+})
+
+test('services are taken back from compose without a question, unless they would leave new files behind', async () => {
+  await using place = await Place.make()
+  using shop = startShop(place, {
+    api: { ...service, command: ['sh', '-c', 'echo >/generated.conf; exec sleep 600'], depends_on: ['db'] },
+  })
+  await shop.takeOver()
+  const { services } = JSON.parse(place.read('compose.yaml'))
+  const editWithCompose = async (VERSION: string) => {
+    place.write(
+      'compose.yaml',
+      JSON.stringify({ services: { ...services, api: { ...services.api, environment: { VERSION } } } }),
+    )
+    shop.compose('up', '--detach')
+    await expect.poll(() => shop.windlass('status')).toMatch(/has replaced the containers? of api\b(?!,)/)
+  }
+  await editWithCompose('2')
+  expect(await shop.windlass('up --detach --boot=false')).toMatch(/^0 .*takes these containers back/s)
+  await editWithCompose('3')
+  shop.inside('api', 'echo mine >/upload')
+  expect(await shop.windlass('up --detach --boot=false')).toMatch(/^64 .*\/upload.* outside its volumes/s)
+})
+
+test('a `compose run` that replaces a dependency without its anonymous volume is undone', async () => {
+  await using place = await Place.make()
+  using shop = startShop(place)
+  await shop.takeOver()
+  place.write('compose.yaml', place.read('compose.yaml').replace('"volumes"', '"environment":["EDIT=1"],"volumes"'))
+  shop.compose('run', '--rm', '-T', 'api', 'true')
+  await expect.poll(() => shop.inside('db', 'cat /data/rows')).toBe('precious')
 })
 
 test('`compose start` waits for a healthy dependency, a stop wins over a restart, and neither starts anything twice', async () => {
@@ -118,6 +177,51 @@ test('`compose start` waits for a healthy dependency, a stop wins over a restart
   const before = Number(starts()[0])
   shop.docker('kill', `${shop.project}-api-1`)
   await expect.poll(() => Number(starts()[0])).toBe(before + 1)
+})
+
+test('a `compose start` that fails at a signer is completed, unless it names its services', async () => {
+  await using place = await Place.make()
+  using shop = startShop(place, {
+    signer: service,
+    api: { ...service, depends_on: { signer: { condition: 'service_healthy' } } },
+    web: { ...service, depends_on: { api: { condition: 'service_healthy' } } },
+  })
+  await shop.takeOver()
+  const stopAll = async () => {
+    shop.compose('stop')
+    await expect.poll(async () => (await shop.windlass('status')).match(/^\s*\S+ +stopped/gm)?.length).toBe(4)
+  }
+  await stopAll()
+  expect(() => shop.compose('start')).toThrow('windlass-runs-this-service')
+  await expect.poll(() => shop.windlass('status')).toContain('is healthy')
+  expect(shop.running()).toBe('api db signer web')
+
+  await stopAll()
+  expect(() => shop.compose('start', 'signer')).toThrow('windlass-runs-this-service')
+  await expect.poll(() => shop.windlass('status')).toMatch(/signer(-0)? +(ready|running)/)
+  expect(shop.running()).toBe('signer')
+
+  await stopAll()
+  expect(() => shop.compose('up', '--detach')).toThrow('windlass-runs-this-service')
+  await expect.poll(shop.running).toBe('api db web')
+})
+
+test('a `compose start` that fails at a container without a health check in Docker is completed', async () => {
+  await using place = await Place.make()
+  const { docker, project } = engineOf(place)
+  // Without a shell, the container gets no health check, like one of an earlier version.
+  place.write('db/Dockerfile', `FROM ${nodeImage}\nRUN rm /bin/sh\n`)
+  docker('build', `--tag=${project}-db`, 'db')
+  const services = {
+    db: { ...service, image: `${project}-db`, entrypoint: ['sleep', '600'], command: [] },
+    api: { ...service, depends_on: { db: { condition: 'service_healthy' } } },
+  }
+  place.write('compose.yaml', JSON.stringify({ services }))
+  const { compose } = engineOf(place)
+  await place.done(['up', '--detach', '--boot=false'])
+  compose('stop')
+  expect(() => compose('start')).toThrow('has no healthcheck')
+  await expect.poll(() => compose('ps', '--services', '--status=running')).toBe('api\ndb')
 })
 
 test('a signer that Docker has started is started again with all checks', async () => {

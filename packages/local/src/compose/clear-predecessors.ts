@@ -10,7 +10,7 @@ import { holdsNoKey } from '../state/start-rules.ts'
 import { type EngineContainer, listContainers, volumesOf } from './engine-containers.ts'
 import { isPlaceholder } from './leave-project.ts'
 import { foreignContainers, forgetPredecessor, isCopyOf, isRetired } from './predecessors.ts'
-import { saveContainer } from './save-container.ts'
+import { saveContainer, savedName } from './save-container.ts'
 
 /*
  * While a service has a kept container, compose sees two instances. It removes that of Windlass, and then fails to start the other.
@@ -49,8 +49,6 @@ export async function clearPredecessors(
   const saved = join(relative(directory, home.data), '*', savedName)
   return hasRemoved ? [`The old containers were removed; their logs and files are in ${saved}.`, ...notes] : notes
 }
-
-const savedName = 'before-windlass'
 
 function keptContainers(home: Home): readonly KeptContainer[] {
   const replicas = readDesiredSets(home).flatMap(({ id, replicas }) =>

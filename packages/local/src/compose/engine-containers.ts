@@ -11,6 +11,7 @@ export const composeLabels = {
   files: 'com.docker.compose.project.config_files',
   variableFiles: 'com.docker.compose.project.environment_file',
   hash: 'com.docker.compose.config-hash',
+  image: 'com.docker.compose.image',
   isOneOff: 'com.docker.compose.oneoff',
 } as const
 
@@ -19,7 +20,12 @@ const inspectedSchema = z.object({
   Name: z.string().transform((name) => name.replace(/^\//, '')),
   Image: z.string(),
   Created: z.string().default(''),
-  State: z.object({ Status: z.string(), ExitCode: z.number(), StartedAt: z.string() }),
+  State: z.object({
+    Status: z.string(),
+    ExitCode: z.number(),
+    StartedAt: z.string(),
+    FinishedAt: z.string().default(''),
+  }),
   Config: z.object({
     Labels: z.record(z.string(), z.string()).nullish(),
     Cmd: z.array(z.string()).nullish(),

@@ -20,6 +20,8 @@ export interface ReadProject {
   readonly texts: readonly string[]
   /** Compose has printed these warnings, for example about variables that are not set. */
   readonly warnings: readonly string[]
+  /** The hash by which compose recognises an up-to-date container, by service. */
+  readonly hashes: Readonly<Record<string, string>>
 }
 
 const composePrograms = [['docker', 'compose'], ['docker-compose'], ['podman', 'compose']] as const
@@ -45,10 +47,22 @@ export async function readProject(choice: ProjectChoice, surroundings: Surroundi
       json: withExplicitCreation(stdout, version),
       texts: textsOf(choice.files, choice.directory),
       warnings: warningsIn(stderr),
+      hashes: await hashesOf(program, stdout, surroundings),
     }
   const message = `\`${program.join(' ')} config\` cannot read the project: ${withoutValues(stderr).slice(-2_000)}`
   const hint = stderr.includes('types.SSHKey') ? sshKeyHint : 'Correct the file that it names.'
   throw new CodedError('LOCAL_PROGRAM_FAILED', message, { hint })
+}
+
+/** Compose 2 leaves `env_file` out of the hashes that it prints, so it is asked about its own output, which has those variables. */
+async function hashesOf(
+  program: readonly string[],
+  json: string,
+  { environment, signal }: Surroundings,
+): Promise<ReadProject['hashes']> {
+  const command = [...program, '--file=-', '--profile=*', 'config', '--hash=*']
+  const { stdout } = await runCommand(command, { env: environment, input: json, signal })
+  return Object.fromEntries([...stdout.matchAll(/^(\S+) ([0-9a-f]{64})$/gm)].map((line) => line.slice(1)))
 }
 
 /** Returns the words that call compose for a project. Throws `LOCAL_PROGRAM_MISSING`. */

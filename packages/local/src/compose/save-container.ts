@@ -1,12 +1,21 @@
-import { mkdirSync } from 'node:fs'
+import { existsSync, mkdirSync } from 'node:fs'
 import { dirname, join, posix } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
 import { freeBytesAt } from '../files/disk-reserve.ts'
-import { isInside } from '../files/file-facts.ts'
+import { entriesOf, isInside } from '../files/file-facts.ts'
 import type { ContainerRuntime } from '../processes/container-runtime.ts'
 import { type CommandEnd, runCommand } from '../run-command.ts'
 import type { EngineContainer } from './engine-containers.ts'
+
+/** The folder in the data directory of a replica that has a folder for each saved container. */
+export const savedName = 'before-windlass'
+
+/** Whether a saved container of a replica had written to this path. */
+export function wasSaved(dataDirectory: string, path: string): boolean {
+  const saved = join(dataDirectory, savedName)
+  return entriesOf(saved).some(({ name }) => existsSync(join(saved, name, 'files', path)))
+}
 
 /** Some logging drivers send a log elsewhere, and keep nothing that could be lost. */
 const noLogPattern = /does not support reading|not logging output|'none' log driver/

@@ -9,6 +9,7 @@ import { fileAt, realDirectory } from '../files/file-facts.ts'
 import { type Home, homeAt } from '../files/home.ts'
 import { askRuntime, type ContainerRuntime } from '../processes/container-runtime.ts'
 import { homeLabel } from '../processes/containers.ts'
+import { readDesiredSets } from '../state/desired-set.ts'
 import type { HiddenValues } from '../state/hidden-values.ts'
 import { anonymousName } from './compose-volumes.ts'
 import { composeLabels, type EngineContainer, hasEnded, labelOf } from './engine-containers.ts'
@@ -21,6 +22,7 @@ import {
   restartOf,
   runningOneOffs,
 } from './predecessors.ts'
+import { wasSaved } from './save-container.ts'
 
 /** Describes the containers that compose has started for the services of a release. */
 export interface Takeover {
@@ -35,6 +37,8 @@ export interface Takeover {
   readonly replaced: readonly EngineContainer[]
   /** Returns a sentence for each running container whose successor gets other settings, and names them. */
   changes(): readonly string[]
+  /** Whether Windlass already runs all of these services, and taking them back loses nothing and runs no job. */
+  isHarmless(): boolean
 }
 
 /**
@@ -87,6 +91,22 @@ export function findTakeover(options: {
         ? `${found.Name} differs from the files and this shell, so these change: ${changed.join(', ')}.`
         : []
     })
+  const isHarmless = () => {
+    const applied = readDesiredSets(home).flatMap(({ applied }) => applied.map(({ name }) => name))
+    const returnsWhole = ([replica, found]: (typeof predecessors)[number]) =>
+      found.every(({ id, isDone }) => {
+        if (containers.get(replica)?.kind === 'job') return isDone
+        // An earlier takeover has asked about the files that it has saved.
+        const written = foreign.filter(({ Id }) => Id === id).flatMap((one) => filesOutsideVolumes(runtime, one))
+        return written.every((path) => wasSaved(join(home.data, replica), path))
+      })
+    return (
+      predecessors.every(([replica]) => applied.includes(replica)) &&
+      surplus.length === 0 &&
+      predecessors.every(returnsWhole) &&
+      wanted.flatMap(changesOf).length === 0
+    )
+  }
   const namesOf = (found: readonly EngineContainer[]) => found.map(({ Name }) => Name)
   return {
     runtime,
@@ -95,6 +115,7 @@ export function findTakeover(options: {
     surplus: namesOf(surplus),
     replaced: [...taken].filter((found) => !isRetired(found)),
     changes: () => wanted.flatMap(changesOf),
+    isHarmless,
   }
 }
 
@@ -185,21 +206,21 @@ function refusal(message: string, hint: string): CodedError {
   return new CodedError('LOCAL_TAKEOVER_REFUSED', message, { hint: `Nothing was changed. ${hint}` })
 }
 
-/** Describes a takeover for the user to confirm. The list is empty if no container of compose runs. */
-export function takeoverLines({
-  runtime,
-  replaced,
-  predecessors,
-  others,
-  surplus,
-  changes,
-}: Takeover): readonly string[] {
+/** Describes a takeover for the user, and says whether to ask. Returns `undefined` if no container of compose runs. */
+export function describeTakeover(
+  takeover: Takeover,
+): { readonly lines: readonly string[]; readonly needsConsent: boolean } | undefined {
+  const { runtime, replaced, predecessors, others, surplus, changes } = takeover
   const all = [...predecessors.values()].flat()
   const running = all.filter(({ isRunning, name }) => isRunning && !surplus.includes(name)).map(({ name }) => name)
   const stopped = all.filter(({ isRunning, isDone }) => !isRunning && !isDone).map(({ name }) => name)
   const completed = all.filter(({ isDone }) => isDone).map(({ name }) => name)
-  if (running.length === 0 && surplus.length === 0) return []
-  return [
+  if (running.length === 0 && surplus.length === 0) return undefined
+  if (takeover.isHarmless()) {
+    const line = `Windlass takes these containers back from compose, with one restart each: ${running.join(', ')}.`
+    return { lines: [line], needsConsent: false }
+  }
+  const lines = [
     ...(running.length > 0
       ? [`Windlass takes these containers over from compose, with one restart each: ${running.join(', ')}.`]
       : []),
@@ -219,29 +240,33 @@ export function takeoverLines({
     ...(others.length > 0 ? [`These stay with compose: ${others.join(', ')}.`] : []),
     ...changes(),
     'Their volumes and mounted directories are reused. Files written outside these, and the old logs, are kept but not passed on.',
-    ...replaced.flatMap((found) => filesOutsideVolumes(runtime, found)),
+    ...replaced.flatMap((found) => leftFilesLines(found.Name, filesOutsideVolumes(runtime, found))),
     'From now on, use `windlass stop`, `start`, `deploy` and `exec --new` instead of the commands of compose.',
     ...(runtime === 'podman'
       ? ['With Podman, `compose stop` stops nothing, and `compose up` or `start` starts a second instance.']
       : []),
   ]
+  return { lines, needsConsent: true }
 }
 
 const namedFiles = 5
 
-/** Names the files that a container has written outside its volumes, which its successor does not get. */
-function filesOutsideVolumes(runtime: ContainerRuntime, { Id, Name, Mounts }: EngineContainer): readonly string[] {
+/** Lists the files that a container has written outside its volumes, which its successor does not get. */
+function filesOutsideVolumes(runtime: ContainerRuntime, { Id, Mounts }: EngineContainer): readonly string[] {
   const lines = askRuntime(runtime, ['diff', Id])?.split('\n') ?? []
   const parents = new Set(lines.map((line) => posix.dirname(line.slice(2))))
-  const files = lines
+  return lines
     .flatMap((line) => /^[AC] (.+)/.exec(line)?.[1] ?? [])
     .filter((path) => !parents.has(path) && !Mounts?.some(({ Destination }) => Destination === path))
     .filter((path) => !/^\/(tmp|run|dev|var\/(run|log|cache|tmp))(\/|$)|\/docker-init$|\.pyc$/.test(path))
+}
+
+function leftFilesLines(name: string, files: readonly string[]): readonly string[] {
   const more = files.length > namedFiles ? ` and ${files.length - namedFiles} more` : ''
   return files.length === 0
     ? []
     : [
-        `${Name} has written ${files.slice(0, namedFiles).join(', ')}${more} outside its volumes; its successor starts without that.`,
+        `${name} has written ${files.slice(0, namedFiles).join(', ')}${more} outside its volumes; its successor starts without that.`,
       ]
 }
 

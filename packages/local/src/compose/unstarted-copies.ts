@@ -1,8 +1,7 @@
-import { readFileSync, readlinkSync } from 'node:fs'
 import { basename } from 'node:path'
 import type { ComposeContainer } from '@windlass/interfaces/container-settings'
 import { isInside, realDirectory } from '../files/file-facts.ts'
-import { processIds, readProc } from '../processes/process-identity.ts'
+import { runningComposeCommands } from './compose-commands.ts'
 import type { EngineContainer } from './engine-containers.ts'
 import { keptSuffix } from './predecessors.ts'
 
@@ -24,15 +23,10 @@ export function isUnstarted({ State, Name }: EngineContainer): boolean {
 /** Whether compose may still start such a container, as when it waits for a health check or a job. */
 export function mayStillStart({ Created }: EngineContainer, { directory }: ComposeContainer): boolean {
   const ageMs = Date.now() - Date.parse(Created)
-  return ageMs < startMs || (ageMs < longestWaitMs && processIds().some((pid) => startsProject(pid, directory)))
-}
-
-function startsProject(pid: number, directory: string): boolean {
-  const words = readProc(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8'))?.split('\0') ?? []
-  if (basename(words[0] ?? '') !== 'docker-compose' || !words.some((word) => word === 'up' || word === 'run'))
-    return false
-  // The directory of another user's process is hidden.
-  const workingDirectory = readProc(() => readlinkSync(`/proc/${pid}/cwd`))
-  if (workingDirectory === undefined || isInside(workingDirectory, realDirectory(directory))) return true
-  return words.some((word) => word.includes(basename(directory)))
+  const startsProject = ({ words, directory: own }: ReturnType<typeof runningComposeCommands>[number]) =>
+    words.some((word) => word === 'up' || word === 'run') &&
+    (own === undefined ||
+      isInside(own, realDirectory(directory)) ||
+      words.some((one) => one.includes(basename(directory))))
+  return ageMs < startMs || (ageMs < longestWaitMs && runningComposeCommands().some(startsProject))
 }

@@ -49,8 +49,8 @@ export interface CodeOptions {
   readonly directory?: string | undefined
   /** The components whose changed code is deployed; all if omitted. The others keep the code that runs. */
   readonly changing?: readonly string[] | undefined
-  /** The compose projects whose files were read. The others keep their images and mounted files. */
-  readonly projects?: readonly string[] | undefined
+  /** The compose projects whose files were read, with the hashes of their services. The others keep their images and mounted files. */
+  readonly projects?: ReadonlyMap<string, Readonly<Record<string, string>>> | undefined
   /** The paths of the compose files from which `projects` were read. */
   readonly projectFiles?: readonly string[] | undefined
   /** Whether compose containers may lose what they have written to stored copies of mounted files. */

@@ -2,6 +2,7 @@ import { join } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
 import { type ComposeContainer, isInMount, type Mount } from '@windlass/interfaces/container-settings'
 import { anonymousVolumes } from '../compose/compose-volumes.ts'
+import { upToDateLabels } from '../compose/config-hashes.ts'
 import { composeLabels } from '../compose/engine-containers.ts'
 import { overlaysOf } from '../compose/mounted-files.ts'
 import { bringBack } from '../compose/reserved-name.ts'
@@ -34,7 +35,7 @@ const mostLineLength = 60_000
 export async function composeProgram(
   start: ContainerStart,
   described: ComposeContainer,
-  { lastVote }: Care,
+  { lastVote, holdsNoKey }: Pick<Care, 'lastVote'> & { readonly holdsNoKey: boolean },
 ): Promise<EngineClient> {
   const { home, container } = start
   const { runtime, owner = '' } = container
@@ -52,6 +53,8 @@ export async function composeProgram(
   // Compose sees only containers with these labels. Without them, `docker compose stop` would succeed and stop nothing.
   if (runtime === 'docker')
     Object.assign(labels, { [composeLabels.hash]: 'windlass', [composeLabels.isOneOff]: 'False' })
+  // Compose would remove the blocked container beside a signer that is up to date, and could start the signer from then on.
+  if (runtime === 'docker' && holdsNoKey) Object.assign(labels, upToDateLabels(home, described))
   // `run` would close the input of a container that wants it open. The last vote is read from the created container.
   const mustCreate = compose.options.includes('--interactive=true') || lastVote !== undefined
   const healthCheck = await healthCheckOptions(runtime, compose, prepared)

@@ -11,6 +11,7 @@ import { rerunsJob } from '../code/listed-files.ts'
 import { type CodeVersion, codeChanges, type Manifest, manifestPath, readManifestAt } from '../code/manifest.ts'
 import { imageFiles, type WatchedCode } from '../code/watched-code.ts'
 import { WrittenFiles } from '../code/written-files.ts'
+import { recordConfigHashes } from '../compose/config-hashes.ts'
 import { unrestorableMounts } from '../compose/mounted-files.ts'
 import { mountedVersion, type PreparedProjects, prepareProjects } from '../compose/prepare-project.ts'
 import { mountedChanges } from '../compose/want-project.ts'
@@ -109,10 +110,10 @@ async function readRelease(request: PrepareRequest): Promise<PreparedRelease> {
   const secrets = withSecretFiles(request, request.resources, request.missing)
   recordAmbiguous(revisions, secrets.ambiguous, request.missing === 'refuse')
   const options = { ...request, environment: secrets.environment }
-  const { projects: read = [], projectFiles: files = [], isPlanned = false, dropsWrites = false } = options.code
+  const { projects: read, projectFiles: files = [], isPlanned = false, dropsWrites = false } = options.code
   const projects = await prepareProjects({
     ...request,
-    isRead: ({ project }) => read.includes(project),
+    isRead: ({ project }) => read?.has(project) ?? false,
     files,
     isPlanned,
     dropsWrites,
@@ -248,8 +249,10 @@ function withImage(
 }
 
 /** Stores the code of a release, all of it before the first program starts and can change it. */
-export async function storeRelease(home: Home, { code, projects, startRules }: PreparedRelease): Promise<void> {
+export async function storeRelease(home: Home, prepared: PreparedRelease): Promise<void> {
+  const { code, projects, startRules, codeOptions } = prepared
   recordStartRules(home, startRules)
+  recordConfigHashes(home, projects.containers, codeOptions.projects)
   for (const { version, manifest } of [...code.values(), ...projects.mounted]) {
     const stored = readManifestAt(manifestPath(home, version))
     if (manifest && JSON.stringify(manifest) !== JSON.stringify(stored)) await storeCode(home, version, { manifest })

@@ -12,6 +12,11 @@ const unprobedReadyMs = 5_000
 const restartBudget = 6
 const restartWindowMs = 300_000
 
+/** A change of the build settings or the dependencies alone must not replace the container. */
+export function launchedPartOf(compose: ComposeContainer): ComposeContainer {
+  return { ...compose, build: undefined, pull: 'missing', needs: [] }
+}
+
 /** The wanted state of a container of a compose project. */
 export function composeReplica(options: {
   readonly home: Home
@@ -34,7 +39,6 @@ export function composeReplica(options: {
     environment: {},
     ports,
     dataDirectory,
-    // A change of the build settings or the dependencies alone must not replace the container.
     container: {
       runtime,
       name: compose.name,
@@ -42,7 +46,7 @@ export function composeReplica(options: {
       ports: inside,
       dataPath: '',
       calls,
-      compose: { ...compose, build: undefined, pull: 'missing' as const, needs: [] },
+      compose: launchedPartOf(compose),
     },
     secretFiles: {},
   }

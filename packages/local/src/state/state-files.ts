@@ -12,7 +12,7 @@ const names: Partial<Readonly<Record<keyof Home, RegExp>>> = {
   status: /^processes%2F.+\.json(?:\.probation)?$|^engine-outage$|-\d+\.(?:unready|mixed|starting|moved|\w+\.ready)$/,
   volumes: /^processes%2F.+\.json$|-\d+\.uncleared$/,
   records:
-    /^(?:(?:release|journal|evidence|action-(?:record|journal|evidence))-\d+|(?:backed-up|copied-to|drilled|lost-data|(?:restore|beside|drill|data-breaks|identity)-of)-[a-z0-9-]+|backups-before-releases|clients-held-by-restores|(?:details|facts)-of-releases|baseline|missed-halts|prepared-upgrade|former-homes|signers|stops|settled-votes|go-live|service|start-rules|pulled-images|port-offset|page|verdicts|open-change)\.json$/,
+    /^(?:(?:release|journal|evidence|action-(?:record|journal|evidence))-\d+|(?:backed-up|copied-to|drilled|lost-data|(?:restore|beside|drill|data-breaks|identity)-of)-[a-z0-9-]+|backups-before-releases|clients-held-by-restores|(?:details|facts)-of-releases|baseline|missed-halts|prepared-upgrade|former-homes|signers|stops|settled-votes|go-live|service|start-rules|compose-hashes|pulled-images|port-offset|page|verdicts|open-change)\.json$/,
   supervisor: /^\d+$/,
   lease: /^\d+$/,
   logs: /^supervisor\.log(\.1)?$/,

@@ -22,7 +22,7 @@ export type Adopt = (id: string) => Promise<boolean>
  * more and forgets its events, so that is no stop. A restarted container that is not adopted is drained, to start again with all checks.
  */
 export async function followOutsideEnd(
-  { home, log }: RunnerContext,
+  { home, log, composeWatch }: RunnerContext,
   { name, startedAtMs, stopGraceMs }: ReplicaStatus,
   launch: Launch | undefined,
   adopt?: Adopt,
@@ -30,6 +30,8 @@ export async function followOutsideEnd(
   const container = launch?.container
   if (!launch || container?.compose === undefined || container.runtime !== 'docker' || startedAtMs === null)
     return undefined
+  // A start may follow the stop at once.
+  composeWatch.watch()
   const eventsOf = async (kinds: readonly string[], untilMs = Date.now()) => {
     const filters = [`label=${ownerLabel}=${container.owner}`, ...kinds.map((kind) => `event=${kind}`)]
     const span = [`--since=${new Date(startedAtMs).toISOString()}`, `--until=${new Date(untilMs).toISOString()}`]

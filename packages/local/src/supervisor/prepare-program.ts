@@ -7,6 +7,7 @@ import { restoreSharedLinks } from '../releases/shared-paths.ts'
 import { configFile } from '../state/config-file.ts'
 import type { DesiredReplica } from '../state/desired-set.ts'
 import { clearOutputs } from '../state/job-outputs.ts'
+import { holdsNoKey } from '../state/start-rules.ts'
 import type { Program, ProgramPlace } from './program-place.ts'
 import type { RunnerContext, SetFacts } from './runner-context.ts'
 
@@ -22,10 +23,11 @@ export function prepareProgram(...start: Parameters<typeof prepare>): Promise<Pr
 }
 
 async function prepare(
-  { name, launch, digest, care }: DesiredReplica,
+  wanted: DesiredReplica,
   { home, log }: RunnerContext,
   { set, place }: { readonly set: SetFacts; readonly place: ProgramPlace },
 ): Promise<Program> {
+  const { name, launch, digest, care } = wanted
   const { container, content, dataDirectory } = launch
   restoreSharedLinks(home, set.id, launch)
   mkdirSync(dataDirectory, { recursive: true, mode: 0o700 })
@@ -36,6 +38,9 @@ async function prepare(
   if (container === undefined) return place.open({ component: set.component, content, digest }, launch)
   const start = { home, launch, container, inherited: set.inherited }
   return container.compose
-    ? composeProgram(start, container.compose, care)
+    ? composeProgram(start, container.compose, {
+        lastVote: care.lastVote,
+        holdsNoKey: holdsNoKey(home, set.id, wanted),
+      })
     : containerProgram(start, networkNames(set, name), (event) => log(event, { replica: name }))
 }

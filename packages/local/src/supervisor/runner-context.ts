@@ -1,3 +1,4 @@
+import type { ComposeWatch } from '../compose/compose-commands.ts'
 import type { Home } from '../files/home.ts'
 import type { AddressKeeper } from './address-keeper.ts'
 import type { FileCarrier } from './file-carrier.ts'
@@ -16,6 +17,7 @@ export interface RunnerContext {
   readonly running: () => RunningReplicas
   readonly addresses: AddressKeeper
   readonly plannedStops: PlannedStops
+  readonly composeWatch: ComposeWatch
   readonly writes: WriteWatch
   readonly files: FileCarrier
   readonly powerCut: PowerCutGuard

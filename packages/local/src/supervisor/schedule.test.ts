@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Cron } from 'croner'
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { ComposeWatch } from '../compose/compose-commands.ts'
 import { ensureHome, homeAt } from '../files/home.ts'
 import type { Care } from '../state/desired-set.ts'
 import { AddressKeeper } from './address-keeper.ts'
@@ -54,6 +55,7 @@ test.each([
       files: new FileCarrier(home, { running: () => [], onError: () => undefined }),
       addresses: new AddressKeeper(home),
       plannedStops: new PlannedStops(home),
+      composeWatch: new ComposeWatch(),
     },
     status: { ...replica, process: null, run: 0, startedAtMs: null, restarts: 0, readiness, stopGraceMs: 0, exits: [] },
     onChange: () => reasons.push(runner.status.readiness.reason),

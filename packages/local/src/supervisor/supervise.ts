@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { describeError } from '@windlass/errors/describe-error'
 import { closeRunDirectory, replicasInRunDirectories } from '../code/run-directory.ts'
+import { ComposeWatch } from '../compose/compose-commands.ts'
 import { listDocuments } from '../files/atomic-file.ts'
 import { directoryChanges } from '../files/directory-changes.ts'
 import { type Home, setPrefix } from '../files/home.ts'
@@ -49,6 +50,7 @@ export async function supervise(options: {
     powerCut,
     addresses: new AddressKeeper(home),
     plannedStops: new PlannedStops(home),
+    composeWatch: new ComposeWatch(),
   }
   const runners = new SetRunners(context, { supervisor: number, halt, reconcile })
 

@@ -27,8 +27,8 @@ export interface LocalOperations {
   withSecretsOf(later: Resource, earlier: Resource): Promise<Resource>
   /** Returns a placeholder for `value` in a release. The value is stored separately with the first change. */
   hide(value: string): string
-  /** Describes what the last prepared release takes over from compose, for the user to confirm. It is empty if nothing runs there. */
-  takeover(): readonly string[]
+  /** Describes what the last prepared release takes over from compose, if anything runs there, and says whether to ask. */
+  takeover(): { readonly lines: readonly string[]; readonly needsConsent: boolean } | undefined
   /** Starts those containers of compose again whose successors are gone, and says which. */
   giveBack(): readonly string[]
   /** Call this method before a removal. The returned function lists what is left of the compose projects. */

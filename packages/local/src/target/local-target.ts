@@ -9,7 +9,7 @@ import { findKeys, findVoters } from '../code/find-keys.ts'
 import { originalOf } from '../code/former-homes.ts'
 import { secondInstances } from '../compose/compose-notes.ts'
 import { leavePlaceholders, remainsOfProjects, removeEnded } from '../compose/leave-project.ts'
-import { takeoverLines } from '../compose/takeover.ts'
+import { describeTakeover } from '../compose/takeover.ts'
 import { giveBack, wantProject, wantTakeover } from '../compose/want-project.ts'
 import { hashFile, ifReadable } from '../files/file-facts.ts'
 import { protectFromGitClean } from '../files/git-protection.ts'
@@ -288,7 +288,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
 
     hide: (value) => values.hide(value),
 
-    takeover: () => (prepared?.projects.takeover ? takeoverLines(prepared.projects.takeover) : []),
+    takeover: () => prepared?.projects.takeover && describeTakeover(prepared.projects.takeover),
 
     giveBack: () => giveBack(home, prepared?.projects.takeover),
 

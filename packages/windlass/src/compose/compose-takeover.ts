@@ -7,14 +7,14 @@ import type { OpenedTarget } from '../target/opened-target.ts'
 import { composeMigrationHints } from './migration-hints.ts'
 import { type BootFlags, rebootLines } from './start-at-boot.ts'
 
-/** Says which containers of compose the prepared release replaces, and asks. Throws `WINDLASS_DECLINED`, or `WINDLASS_USAGE`. */
+/** Says which containers of compose the prepared release replaces, and asks if needed. Throws `WINDLASS_DECLINED`, or `WINDLASS_USAGE`. */
 export async function confirmTakeover(
   { target, stack }: { readonly target: OpenedTarget; readonly stack: Stack },
   flags: BootFlags & { readonly yes?: boolean; readonly dryRun?: boolean },
   context: CommandContext,
 ): Promise<void> {
-  const lines = target.takeover?.() ?? []
-  if (lines.length === 0) return
+  const { lines = [], needsConsent } = target.takeover?.() ?? {}
+  if (!needsConsent) return sayLines(lines, context)
   // A plan is read before `up --detach`.
   const reboot = rebootLines(stack, target, flags.dryRun ? { detach: true } : flags)
   sayLines([...lines, ...reboot, ...composeMigrationHints(stack)], context)

@@ -60,7 +60,7 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
     ],
     command: options.repeatedBy,
     continues: stack.target === 'local' ? ({ description }) => storedStack(description).name === stack.name : undefined,
-    resumes: (command === 'up' || (target.takeover?.() ?? []).length > 0) && flags.component === undefined,
+    resumes: (command === 'up' || target.takeover?.() !== undefined) && flags.component === undefined,
     until: flags.wait === false && !flags.dryRun ? 'applied' : 'verified',
     keepsOutputs: flags.keepOutputs,
     revertedJobs: options.revertedJobs,

@@ -12,8 +12,8 @@ import { stackFiles } from './text-file.ts'
 /** A stack whose compose files have been read. */
 interface ReadStack {
   readonly stack: Stack
-  /** The names of the projects that were read now. */
-  readonly projects: readonly string[]
+  /** The projects that were read now, by name, each with compose's hashes of its services. */
+  readonly projects: ReadonlyMap<string, Readonly<Record<string, string>>>
   /** The compose files of the projects in their order, and their files with variables. */
   readonly paths: readonly string[]
   readonly warnings: readonly string[]
@@ -30,7 +30,7 @@ export async function readComposeProjects(
   hide: (value: string) => string = numbering(),
 ): Promise<ReadStack> {
   const components = { ...stack.components }
-  const projects: string[] = []
+  const projects = new Map<string, Readonly<Record<string, string>>>()
   const paths: string[] = []
   const warnings: string[] = []
   const startedNeeds = new Map<string, readonly string[]>()
@@ -45,7 +45,7 @@ export async function readComposeProjects(
     const containers = composeContainers({ ...read, directory, variable }, hide)
     components[name] = { ...component, containers }
     for (const [service, needs] of startedNeedsIn(read.json)) startedNeeds.set(service, needs)
-    projects.push(...containers.slice(0, 1).map(({ project }) => project))
+    for (const { project } of containers) projects.set(project, read.hashes)
     paths.push(...pathsOf(component, directory, variable))
     warnings.push(...read.warnings.map((warning) => `compose: ${warning}`), ...unreadOverride(component))
   }
