@@ -1,23 +1,9 @@
 /**
- * Prepares a text for the YAML parser without moving any character: old line ends (CR) become line feeds, everything
- * outside a Markdown code block is blanked, and so is a trailing `---` without a document after it.
+ * Prepares a text for the YAML parser without moving any character: old line ends (CR) become line feeds, and a
+ * trailing `---` without a document after it is blanked.
  */
 export function yamlText(text: string): string {
-  return codeBlock(text.replace(/\r(?!\n)/g, '\n')).replace(/\n---(?=\s*$)/, '\n   ')
-}
-
-/** Blanks the fences of a Markdown code block and the text around it, as in an answer copied from a chat. */
-function codeBlock(text: string): string {
-  const [first, second] = [...text.matchAll(/^(?:```|~~~)(.*)$/gm)]
-  if (first === undefined) return text
-  const after = ({ 0: fence, index }: RegExpExecArray) => index + fence.length
-  const isOpening = second !== undefined || first[1]?.trim() !== '' || text.slice(0, first.index).trim() === ''
-  const [from, to] = isOpening ? [after(first), second?.index ?? text.length] : [0, first.index]
-  return blank(text.slice(0, from)) + text.slice(from, to) + blank(text.slice(to))
-}
-
-function blank(text: string): string {
-  return text.replace(/[^\n]/g, ' ')
+  return text.replace(/\r(?!\n)/g, '\n').replace(/\n---(?=\s*$)/, '\n   ')
 }
 
 /** A character that is no YAML syntax but looks like it, or is not visible at all. */

@@ -1,3 +1,4 @@
+import { counted } from '@windlass/interfaces/wording'
 import type { ICustomResourceDefinition } from 'kubernetes-models/apiextensions.k8s.io/v1'
 import type { IHorizontalPodAutoscaler } from 'kubernetes-models/autoscaling/v2'
 import type { IIngress } from 'kubernetes-models/networking.k8s.io/v1'
@@ -77,7 +78,7 @@ export const judgeService: Judge<Live<IService>> = (service, index) => {
   const unled = led > 0 ? 0 : index.readyPodsWith(selector ?? {}).length
   if (unled > 0)
     return progressing('NoEndpoints', `has no endpoints, although ${unled} matching pods are ready`, appliedMs)
-  return ready(`${at}has ${led} ${led === 1 ? 'endpoint' : 'endpoints'}`, appliedMs)
+  return ready(`${at}has ${counted(led, 'endpoint')}`, appliedMs)
 }
 
 function readyEndpoints({ metadata }: Live<IService>, index: ObjectIndex): number {

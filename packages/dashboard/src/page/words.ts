@@ -1,3 +1,5 @@
+import { firstListed, listed } from '@windlass/interfaces/wording'
+
 const secondMs = 1_000
 const minuteMs = 60 * secondMs
 const hourMs = 60 * minuteMs
@@ -41,19 +43,12 @@ export function countText(count: number, noun: string): string {
 
 /** `node-0, node-1 and node-2`; of many only the first, and how many more there are. */
 export function listText(names: readonly string[], most = 4): string {
-  if (names.length > most) return `${names.slice(0, most - 1).join(', ')} and ${names.length - most + 1} more`
-  const last = names.at(-1) ?? ''
-  return names.length > 1 ? `${names.slice(0, -1).join(', ')} and ${last}` : last
+  return names.length > most ? firstListed(names, most - 1) : listed(names)
 }
 
 /** `node-0 and node-1 are stopped` */
 export function stoppedText(names: readonly string[]): string {
   return `${listText(names)} ${names.length === 1 ? 'is' : 'are'} stopped`
-}
-
-export function bytesText(bytes: number): string {
-  const mebibytes = bytes / 2 ** 20
-  return mebibytes >= 1_024 ? `${(mebibytes / 1_024).toFixed(1)} GiB` : `${Math.round(mebibytes)} MiB`
 }
 
 export function cpuText(millis: number): string {

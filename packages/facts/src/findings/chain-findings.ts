@@ -1,4 +1,5 @@
 import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
+import { listed } from '@windlass/interfaces/wording'
 import { answeringNodes, type NodeFacts } from '../judge/chain-facts.ts'
 import {
   describeStall,
@@ -14,7 +15,7 @@ import { seesNetwork } from '../judge/sees-network.ts'
 import { whyStalled } from '../judge/stall-cause.ts'
 import { lackOfPower, powerOf } from '../judge/voting-power.ts'
 import type { ObservedChain } from './ask-chains.ts'
-import { listed, type NodeFinding } from './node-finding.ts'
+import type { NodeFinding } from './node-finding.ts'
 import { type NodeProblem, nodeProblem, viewOf } from './node-problem.ts'
 
 /** A chain that produces no blocks although its nodes answer. Only valid for one that should have been running all along. */

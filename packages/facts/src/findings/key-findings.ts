@@ -1,11 +1,5 @@
-import {
-  alikeKeys,
-  groupInWords,
-  isPunished,
-  keysInWords,
-  spanInWords,
-  type ValidatorKey,
-} from '../keys/validator-key.ts'
+import { elapsedText } from '@windlass/interfaces/duration-text'
+import { alikeKeys, groupInWords, isPunished, keysInWords, type ValidatorKey } from '../keys/validator-key.ts'
 import type { ObservedChain } from './ask-chains.ts'
 import type { KeyReport } from './ask-keys.ts'
 import type { Detected, FindingOf, NodeFinding } from './node-finding.ts'
@@ -89,7 +83,7 @@ function missedBlocks({ component, id, replica, isStopped, duties, allowance }: 
     return [{ cause: 'blocks-missed', state: 'healthy', component, replica, subject: id, facts, suspects: [] }]
   }
   const outlook =
-    allowance && `. The chain allows ${allowance.misses} more, so it can be jailed in ${spanInWords(allowance.leftMs)}`
+    allowance && `. The chain allows ${allowance.misses} more, so it can be jailed in ${elapsedText(allowance.leftMs)}`
   const state = allowance && allowance.misses <= missed ? 'unhealthy' : undefined
   return [
     {

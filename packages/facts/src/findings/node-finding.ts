@@ -61,9 +61,3 @@ type NodeCause =
   | 'stalled-network'
   | 'stands-still'
   | 'transaction-omitted'
-
-/** `node-0, node-1 and node-2` */
-export function listed(names: readonly string[]): string {
-  const last = names.at(-1) ?? ''
-  return names.length > 1 ? `${names.slice(0, -1).join(', ')} and ${last}` : last
-}

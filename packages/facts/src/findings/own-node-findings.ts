@@ -1,11 +1,12 @@
+import { spanText } from '@windlass/interfaces/duration-text'
+import { listed } from '@windlass/interfaces/wording'
 import { answeringNodes, isOutvoted } from '../judge/chain-facts.ts'
 import { majorityOf, signerName, signersOf } from '../judge/clique-signers.ts'
-import { spanText } from '../judge/node-phase.ts'
 import { describeOtherChains, whyNotJoined } from '../judge/outside-peers.ts'
 import { whyAwaitsHead } from '../judge/stall-cause.ts'
 import type { ObservedChain } from './ask-chains.ts'
 import { stallFindings } from './chain-findings.ts'
-import { listed, type NodeFinding } from './node-finding.ts'
+import type { NodeFinding } from './node-finding.ts'
 
 /** Finds the problems that only Windlass's own node reports: with its history, outside peers, Clique signers and pending transactions. */
 export function ownNodeFindings(chain: ObservedChain): readonly NodeFinding[] {

@@ -1,7 +1,7 @@
 import { type ActiveRules, type ConsensusRules, rulesAt } from '@windlass/interfaces/consensus-rules'
+import { spanText } from '@windlass/interfaces/duration-text'
 import type { MiningPace } from '@windlass/interfaces/node-status'
 import { type ChainFacts, newestDetails, newestStatus } from './chain-facts.ts'
-import { spanText } from './node-phase.ts'
 
 type PaceRules = Pick<ActiveRules, 'blockTimeSeconds' | 'minimumDifficultyHexDigits'>
 

@@ -1,5 +1,5 @@
+import { spanText } from '@windlass/interfaces/duration-text'
 import type { FollowerSpec } from '@windlass/interfaces/follower-spec'
-import { spanText } from './node-phase.ts'
 
 /** The heights of a follower and of its chain at one time. */
 export interface FollowerSample {

@@ -1,5 +1,6 @@
+import { spanText } from '@windlass/interfaces/duration-text'
 import type { AnsweringNode, ChainProgress } from './chain-facts.ts'
-import { describeOldHead, farBlocks, hasOldHead, missingOf, type NodeView, phaseOf, spanText } from './node-phase.ts'
+import { describeOldHead, farBlocks, hasOldHead, missingOf, type NodeView, phaseOf } from './node-phase.ts'
 
 /** A gate waits for a sync that ends within this time. A first sync must never run into the time limit of the gate. */
 const awaitedMs = { usual: 600_000, first: 45_000 }

@@ -1,3 +1,4 @@
+import { spanText } from '@windlass/interfaces/duration-text'
 import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 import { type AnsweringNode, answeringNodes, type ChainFacts, type NodeFacts } from './chain-facts.ts'
 import { chainSpanMs } from './chain-times.ts'
@@ -85,12 +86,4 @@ export function hasOldHead({ status }: AnsweringNode, { facts, spec }: NodeView)
 export function describeOldHead({ name, status }: AnsweringNode, { atMs }: ChainFacts): string {
   const age = spanText(atMs - (status.headTimestampSeconds ?? 0) * 1000)
   return `${name} syncs: it adds blocks, but its newest one is ${age} old`
-}
-
-/** `40 minutes`, `5 hours`, `97 days` */
-export function spanText(ms: number): string {
-  const hours = ms / 3_600_000
-  if (ms < 120_000) return `${Math.ceil(ms / 1000)} s`
-  if (hours < 2) return `${Math.round(hours * 60)} minutes`
-  return hours < 100 ? `${Math.round(hours)} hours` : `${Math.round(hours / 24)} days`
 }

@@ -1,3 +1,6 @@
+import { elapsedText } from '@windlass/interfaces/duration-text'
+import { firstListed } from '@windlass/interfaces/wording'
+
 /** The state that its chain gives a key. */
 export type KeyState =
   /** The chain does not know the key, as while its deposit is queued. */
@@ -73,14 +76,8 @@ const namedKeys = 3
 
 /** `0x8f2a41c7…, 0x90b1e3d2…, 0xa4c07d19… and 5 more` */
 export function keysInWords(ids: readonly string[]): string {
-  const named = ids.slice(0, namedKeys).map((id) => `${id.slice(0, 10)}…`)
-  return named.join(', ') + (ids.length > namedKeys ? ` and ${ids.length - namedKeys} more` : '')
-}
-
-/** `40 s`, `12 min` or `15 h` */
-export function spanInWords(ms: number): string {
-  if (ms < 120_000) return `${Math.floor(ms / 1_000)} s`
-  return ms < 7_200_000 ? `${Math.floor(ms / 60_000)} min` : `${Math.floor(ms / 3_600_000)} h`
+  const short = ids.map((id) => `${id.slice(0, 10)}…`)
+  return firstListed(short, namedKeys)
 }
 
 /** Groups the keys that have the same component, node and state. */
@@ -104,6 +101,6 @@ export function missesInWords(keys: readonly ValidatorKey[]): Record<'missed' | 
   const [least] = keys.flatMap(({ allowance }) => allowance ?? []).toSorted((one, other) => one.misses - other.misses)
   return {
     missed: records[0] && `${total('missed')} of ${total('done') + total('missed')} ${records[0].kind}`,
-    mayMiss: least && `${least.misses} (${spanInWords(least.leftMs)})`,
+    mayMiss: least && `${least.misses} (${elapsedText(least.leftMs)})`,
   }
 }

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
+import { firstListed } from '@windlass/interfaces/wording'
 import type { FileChange } from '@windlass/target/observation'
 import { appliedVersion } from '../code/applied-version.ts'
 import { changesToUndo } from '../code/changes-to-undo.ts'
@@ -22,7 +23,6 @@ import { walkDirectory } from '../code/walk-directory.ts'
 import type { WrittenFiles } from '../code/written-files.ts'
 import { fileAt, ifReadable, isInside, realDirectory } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
-import { listed } from '../files/listed-names.ts'
 import type { DesiredSet } from '../state/desired-set.ts'
 import type { PreparedCode } from './prepare-code.ts'
 import { presentWrites } from './present-writes.ts'
@@ -68,7 +68,7 @@ export async function deployAdvice(options: {
     wasReplaced && `${component} gets code again that was rolled back or replaced before, because your files have it.`,
     present.isTooLarge &&
       `The directory of ${component} has more than ${codeLimits.files.toLocaleString('en')} files or ${codeLimits.bytes / 2 ** 20} MiB, so only the files that its command names are deployed and rolled back. List its code under \`files\`, or the rest in .gitignore.`,
-    unmatched.length > 0 && `No file of ${component} matches ${listed(unmatched)} under \`files\`.`,
+    unmatched.length > 0 && `No file of ${component} matches ${firstListed(unmatched)} under \`files\`.`,
     isChanged && turnedDataWarning(component, turnedData),
     isChanged && needlessRestartWarning(component, present),
     !isChanged && otherDirectoryWarning(running, rule.directory),
@@ -95,7 +95,7 @@ function filesTurnedData(stored: Manifest, present: Manifest, written: WrittenFi
 
 function turnedDataWarning(component: string, names: readonly string[]): string | undefined {
   if (names.length === 0) return undefined
-  return `${component} has data that changed while programs wrote files, and is neither deployed nor rolled back: ${listed(names)}. If it is code, name it under \`files\`.`
+  return `${component} has data that changed while programs wrote files, and is neither deployed nor rolled back: ${firstListed(names)}. If it is code, name it under \`files\`.`
 }
 
 /** Explains the restart of an unchanged program whose working directory changes, as in a deploy from another checkout. */
@@ -123,7 +123,7 @@ function needlessRestartWarning(component: string, { manifest, changes }: Prepar
   if (follows !== 'directory' || folder === '' || folder.startsWith('.')) return undefined
   const paths = changes.map(({ path }) => path)
   if (paths.length === 0 || paths.some((path) => path.startsWith(`${folder}/`) || isDotenv(path))) return undefined
-  return `${component} restarts because ${listed(paths)} changed. If all its code and data are in ${folder}, set \`directory: ${folder}\`, and make the paths in \`run\` relative to that.`
+  return `${component} restarts because ${firstListed(paths)} changed. If all its code and data are in ${folder}, set \`directory: ${folder}\`, and make the paths in \`run\` relative to that.`
 }
 
 /** Returns advice on a stored version of the code that replaces the running version, as in a rollback. */
@@ -150,7 +150,7 @@ export async function returnAdvice(
     .filter(({ path, from, to }) => from && to && !isSource(path))
     .map(({ path }) => path)
   const warnings = [
-    doubtful.length > 0 && `${component} gets the earlier ${listed(doubtful)} too.`,
+    doubtful.length > 0 && `${component} gets the earlier ${firstListed(doubtful)} too.`,
     turnedDataWarning(component, filesTurnedData(manifest, present.manifest, written).filter(isDocument)),
     manifest.packages !== present.manifest.packages && packagesWarning(component, 'the earlier code runs'),
   ]
@@ -177,7 +177,7 @@ export function fileChanges(changes: readonly CodeChange[]): readonly FileChange
 export function markerRemarks(component: string, { changes, markers }: PreparedCode['present']): readonly string[] {
   if (changes.length > 0 || markers.length === 0) return []
   return [
-    `Creating or deleting an empty file does not restart ${component}: ${listed(markers)}. If it reads one at its start, run \`windlass restart ${component}\`.`,
+    `Creating or deleting an empty file does not restart ${component}: ${firstListed(markers)}. If it reads one at its start, run \`windlass restart ${component}\`.`,
   ]
 }
 
@@ -190,7 +190,7 @@ export function unfollowedRemarks(manifests: ReadonlyMap<string, Manifest>, writ
     return directory === undefined || declared.has(path) || !existsSync(path) ? [] : [relative(directory, path)]
   })
   if (data.length === 0) return []
-  return [`Written by programs, and so not deployed: ${listed(data)}. To deploy one, name it under \`files\`.`]
+  return [`Written by programs, and so not deployed: ${firstListed(data)}. To deploy one, name it under \`files\`.`]
 }
 
 /** Says how often notes mention edited sources that do not run. Notes that may concern data are always given. */
@@ -214,7 +214,7 @@ export function codeNotes(home: Home, from: string, edits: EditNotes = 'per-repl
       (fileAt(path)?.birthtimeMs ?? 0) > (fileAt(join(state.root, path))?.birthtimeMs ?? 0)
     const uncovered = Object.keys(state.mounted).filter(isUncovered).filter(differs).map(shown)
     if (uncovered.length > 0)
-      return `${replica} runs stored code, but can read ${listed(uncovered)} as you have replaced it since. Deploy, or \`windlass restart ${replica}\`.`
+      return `${replica} runs stored code, but can read ${firstListed(uncovered)} as you have replaced it since. Deploy, or \`windlass restart ${replica}\`.`
     const hasNewDatabase =
       place !== '' &&
       [...walkDirectory(join(state.root, state.directory), 'writes')].some(
@@ -225,12 +225,12 @@ export function codeNotes(home: Home, from: string, edits: EditNotes = 'per-repl
       for (const name of replaced) editedSources.add(shown(resolve(state.directory, name)))
       return place === '' ? [] : `${replica} runs a copy of your code${place}.${late}`
     }
-    return `${replica} runs with the stored code of its release instead of your ${listed(replaced)}${place}. What it writes to these files is kept apart; its other data goes to your directory.${late}`
+    return `${replica} runs with the stored code of its release instead of your ${firstListed(replaced)}${place}. What it writes to these files is kept apart; its other data goes to your directory.${late}`
   })
   return [
     ...running,
     ...(edits === 'once' && editedSources.size > 0
-      ? [`Your edit to ${listed([...editedSources])} is still on disk, but is not deployed.`]
+      ? [`Your edit to ${firstListed([...editedSources])} is still on disk, but is not deployed.`]
       : []),
     ...keptPlaces(home).map(
       (place) =>

@@ -2,6 +2,7 @@ import { existsSync, statSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
 import { parseEnv } from 'node:util'
 import { CodedError } from '@windlass/errors/coded-error'
+import { firstListed } from '@windlass/interfaces/wording'
 import type { Resource } from '@windlass/target/resource'
 import { lastVersionOf } from '../code/applied-version.ts'
 import { isDataByName, isDatabase, isDotenv, isSkippedName } from '../code/file-kinds.ts'
@@ -11,7 +12,6 @@ import { walkDirectory } from '../code/walk-directory.ts'
 import { readFileIfPresent } from '../files/atomic-file.ts'
 import { entriesOf, fileAt, isDirectory, isInside, realDirectory, upFrom } from '../files/file-facts.ts'
 import { dataDirectoryOf, type Home } from '../files/home.ts'
-import { listed } from '../files/listed-names.ts'
 import { forbiddenPaths, omittedPaths } from '../releases/list-sources.ts'
 import type { PlannedBuild } from '../releases/plan-build.ts'
 import { sourceChanges } from '../releases/read-sources.ts'
@@ -46,11 +46,11 @@ function sourceWarnings(home: Home, build: PlannedBuild): readonly string[] {
   const unmatched = files.filter((entry) => !entry.startsWith('!') && chosenBy([entry], directory).length === 0)
   const uncopied = inPlaceManifest(home, build) ? uncopiedEntries(home, sources) : []
   return [
-    unmatched.length > 0 && `No file of ${component} matches ${listed(unmatched)} under \`files\`.`,
+    unmatched.length > 0 && `No file of ${component} matches ${firstListed(unmatched)} under \`files\`.`,
     keys.length > 0 &&
-      `Keys are never copied, so ${component} does not get ${listed(keys)}. If it needs one, declare it under \`secrets\`.`,
+      `Keys are never copied, so ${component} does not get ${firstListed(keys)}. If it needs one, declare it under \`secrets\`.`,
     uncopied.length > 0 &&
-      `${component} moves to a release directory without ${listed(uncopied)}. If it keeps data there, list that under \`shared\`.`,
+      `${component} moves to a release directory without ${firstListed(uncopied)}. If it keeps data there, list that under \`shared\`.`,
   ].filter((one) => typeof one === 'string')
 }
 
@@ -65,7 +65,7 @@ function unsharedWarnings({ component, sources, keepsFiles }: PlannedBuild, prev
     .map((path) => relative(rule.directory, path))
   if (unshared.length === 0) return []
   return [
-    `${component} no longer shares ${listed(unshared)}, so that data stays behind in your directory. To keep using it, list it under \`shared\`.`,
+    `${component} no longer shares ${firstListed(unshared)}, so that data stays behind in your directory. To keep using it, list it under \`shared\`.`,
   ]
 }
 
@@ -127,10 +127,10 @@ export async function refuseLeftData(home: Home, build: PlannedBuild): Promise<v
     .map((path) => relative(directory, path))
   if (left.length === 0) return
   const others = uncopiedEntries(home, sources).filter((path) => !left.includes(path))
-  const reminder = others.length > 0 ? ` Also share any of these that hold data: ${listed(others)}.` : ''
+  const reminder = others.length > 0 ? ` Also share any of these that hold data: ${firstListed(others)}.` : ''
   throw new CodedError(
     'LOCAL_DATA_LEFT_BEHIND',
-    `Nothing was changed: with \`prepare\`, ${component} would leave behind data that was written in its directory: ${listed(left)}.`,
+    `Nothing was changed: with \`prepare\`, ${component} would leave behind data that was written in its directory: ${firstListed(left)}.`,
     {
       hint: `To keep using it, add it to \`shared\`, as in \`shared: [${left[0]}]\`. If ${component} does not need it, exclude it, as in \`files: ['!${left[0]}']\`.${reminder}`,
       details: { component, paths: left },

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { mayFail } from '@windlass/errors/may-fail'
 import type { ComposeContainer } from '@windlass/interfaces/container-settings'
+import { firstListed } from '@windlass/interfaces/wording'
 import type { Target } from '@windlass/target/target'
 import { changesToUndo } from '../code/changes-to-undo.ts'
 import { describesProject, isScript } from '../code/file-kinds.ts'
@@ -13,7 +14,6 @@ import { mountedScripts, overlaysOf, unheldSettings } from '../compose/mounted-f
 import { mountedVersion } from '../compose/prepare-project.ts'
 import { entriesOf, fileAt, hashFile, ifReadable } from '../files/file-facts.ts'
 import { type Home, homeAt } from '../files/home.ts'
-import { listed } from '../files/listed-names.ts'
 import { borrowedDependencies, reachedWorkspace } from '../releases/checkout-reach.ts'
 import { holdingReleases } from '../releases/file-holders.ts'
 import { replacedLinks, sharedOnlyLater } from '../releases/stranded-data.ts'
@@ -56,7 +56,7 @@ export async function unverifiedFiles(
     const isService = set.applied[0]?.care.restart.policy === 'always'
     if (rollbackSinceMs !== undefined && isService) found.push(insideWorkspace(set.component, release))
     const unshared = rollbackSinceMs === undefined ? [] : sharedOnlyLater(home, release)
-    const what = `${set.component} does not see ${listed(unshared)}, which only later releases share`
+    const what = `${set.component} does not see ${firstListed(unshared)}, which only later releases share`
     if (unshared.length > 0)
       found.push([{ what, command: 'windlass deploy', kind: 'kept-files', subject: set.component }])
   }
@@ -86,14 +86,14 @@ function strandedData(home: Home, set: DesiredSet, release: BuiltRelease): Found
 function borrowedPackages(component: string, release: BuiltRelease): Found {
   const borrowed = borrowedDependencies(release)
   if (borrowed.length === 0) return []
-  const what = `${component} loads ${listed(borrowed)} from outside its release until \`prepare\` installs its packages`
+  const what = `${component} loads ${firstListed(borrowed)} from outside its release until \`prepare\` installs its packages`
   return [{ what, command: 'windlass deploy', kind: 'changed-files', subject: component }]
 }
 
 function changedSinceStart(name: string, compose: ComposeContainer, startedAtMs: number): Found {
   const changed = unheldSettings(compose).filter((path) => (fileAt(path)?.mtimeMs ?? 0) > startedAtMs)
   if (changed.length === 0) return []
-  const what = `${listed(changed.map((path) => relative(compose.directory, path)))} changed after the start of ${name}`
+  const what = `${firstListed(changed.map((path) => relative(compose.directory, path)))} changed after the start of ${name}`
   return [{ what, command: `windlass restart ${name}`, kind: 'changed-files' }]
 }
 
@@ -111,14 +111,14 @@ function unheldScripts(
     .filter((file) => files[file] === undefined)
   if (rollbackSinceMs !== undefined) {
     if (unheld.length === 0 || ranAtMs < rollbackSinceMs) return []
-    const what = `${name} has run with ${listed(unheld)}, which a rollback does not take back`
+    const what = `${name} has run with ${firstListed(unheld)}, which a rollback does not take back`
     return [{ what, command: `windlass logs ${name}`, kind: 'kept-scripts' }]
   }
   const changed = unheld.filter((file) => (fileAt(join(compose.directory, file))?.mtimeMs ?? 0) > ranAtMs)
   if (changed.length === 0) return []
   return [
     {
-      what: `${listed(changed)} changed after the last run of ${name}`,
+      what: `${firstListed(changed)} changed after the last run of ${name}`,
       command: `windlass restart ${name}`,
       kind: 'changed-files',
     },
@@ -152,13 +152,13 @@ async function unlikeRelease(
   const found: Found[number][] = []
   if (missing.length > 0)
     found.push({
-      what: `${name} lacks ${listed(missing)} of its release until you put that back`,
+      what: `${name} lacks ${firstListed(missing)} of its release until you put that back`,
       command: `windlass restart ${name}`,
       kind: 'changed-files',
     })
   if (other.length > 0)
     found.push({
-      what: `${name} has started with another ${listed(other)} than its release has. After a restore, copy yours back from the replaced data and restart it`,
+      what: `${name} has started with another ${firstListed(other)} than its release has. After a restore, copy yours back from the replaced data and restart it`,
       command: 'windlass plan',
       kind: 'changed-files',
     })
@@ -182,7 +182,7 @@ function staleBytecode(component: string, { rule, files }: Manifest): Found {
     })
   })
   if (stale.length === 0) return []
-  const what = `${component} may run an earlier ${listed(stale)} until you delete __pycache__`
+  const what = `${component} may run an earlier ${firstListed(stale)} until you delete __pycache__`
   return [{ what, command: `windlass restart ${component}`, kind: 'changed-files', subject: component }]
 }
 
@@ -201,7 +201,7 @@ async function notRolledBack(home: Home, component: string, manifest: Manifest):
   const kept = present.changes.filter((change) => !undone.includes(change)).map(({ path }) => path)
   if (manifest.packages !== present.manifest.packages) kept.unshift('the installed packages')
   if (kept.length === 0) return []
-  const what = `the rollback of ${component} leaves these as they are now: ${listed(kept)}`
+  const what = `the rollback of ${component} leaves these as they are now: ${firstListed(kept)}`
   return [
     {
       what,

@@ -2,9 +2,9 @@ import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
 import { mayFail } from '@windlass/errors/may-fail'
+import { firstListed } from '@windlass/interfaces/wording'
 import { hashFile, isInside } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
-import { listed } from '../files/listed-names.ts'
 import { type BuiltRelease, readBuiltRelease, releasePath } from '../state/release-directories.ts'
 import { readSetStatus } from '../state/set-status.ts'
 import { holdingReleases } from './file-holders.ts'
@@ -58,7 +58,7 @@ async function refuseBuiltNames(
   const dismissal = Object.hasOwn(sources.files, first) ? '' : `, or add '!${first}' to \`files\` for good`
   throw refusal(
     { component, paths: clashes },
-    `${component} has written ${listed(clashes)}, which its new build has too, with other content`,
+    `${component} has written ${firstListed(clashes)}, which its new build has too, with other content`,
     `To keep what it has written, take that out of the sources or the build, or list it under \`shared\`. To use the build's, delete it in ${holder.directory}${dismissal}.`,
   )
 }
@@ -74,7 +74,7 @@ function refuseTakenNames(build: PlannedBuild, holder: BuiltRelease, written: re
   if (taken.length === 0) return
   throw refusal(
     { component, paths: taken },
-    `${component} has written ${listed(taken)}, which it now shares, but your directory has that too, with other content`,
+    `${component} has written ${firstListed(taken)}, which it now shares, but your directory has that too, with other content`,
     `Remove the version that you do not need, from ${sources.rule.directory} or from ${holder.directory}.`,
   )
 }
@@ -92,7 +92,7 @@ function refuseOpenDatabases(build: PlannedBuild, holder: BuiltRelease, database
   if (open.length === 0) return
   throw refusal(
     { component, paths: open },
-    `the database ${listed(open)} of ${component} cannot move to the next release while the present one runs`,
+    `the database ${firstListed(open)} of ${component} cannot move to the next release while the present one runs`,
     `Run \`windlass stop ${component}\`, deploy, and run \`windlass start ${component}\`. To avoid this in future, list the database under \`shared\` in that deploy.`,
   )
 }

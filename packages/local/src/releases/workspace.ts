@@ -2,11 +2,11 @@ import { existsSync, globSync, readFileSync, statSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { basename, dirname, join, matchesGlob, relative, resolve } from 'node:path'
 import { mayFail } from '@windlass/errors/may-fail'
+import { firstListed } from '@windlass/interfaces/wording'
 import type { ProcessSet } from '@windlass/target/process-set'
 import { isScript, isSkippedName } from '../code/file-kinds.ts'
 import { packageIn } from '../code/named-files.ts'
 import { entriesOf, fileAt, ifReadable, isDirectory, isInside } from '../files/file-facts.ts'
-import { listed } from '../files/listed-names.ts'
 import type { SourceRule } from '../state/release-directories.ts'
 import { sourcesRefused } from './list-sources.ts'
 
@@ -45,7 +45,7 @@ export async function omittedMembersHint({ directory, workspace }: SourceRule): 
     .filter((name) => !workspace.members.includes(name))
   if (omitted.length === 0) return []
   return [
-    `The release leaves out these members of the workspace: ${listed(omitted)}. If the build needs one, list it under \`files\`: [., ${omitted[0]}].`,
+    `The release leaves out these members of the workspace: ${firstListed(omitted)}. If the build needs one, list it under \`files\`: [., ${omitted[0]}].`,
   ]
 }
 

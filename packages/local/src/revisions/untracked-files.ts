@@ -1,6 +1,7 @@
 import { globSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import { parseEnv } from 'node:util'
+import { firstListed } from '@windlass/interfaces/wording'
 import type { InPlaceChanges } from '@windlass/target/release-queries'
 import type { Resource } from '@windlass/target/resource'
 import { dotenvFiles, isBuildOutput, isDotenv, isSource } from '../code/file-kinds.ts'
@@ -14,7 +15,6 @@ import { WrittenFiles } from '../code/written-files.ts'
 import { readFileIfPresent } from '../files/atomic-file.ts'
 import { fileAt, hashFile, ifReadable, isDirectory, isInside, realDirectory } from '../files/file-facts.ts'
 import { fileOfName, type Home, homeAt } from '../files/home.ts'
-import { listed } from '../files/listed-names.ts'
 import { omittedPaths } from '../releases/list-sources.ts'
 import { readDesiredSets } from '../state/desired-set.ts'
 import { finishedAtMs } from '../state/finished-jobs.ts'
@@ -69,9 +69,9 @@ export function untrackedRemarks(home: Home, prepared: PreparedRelease): readonl
     .map(({ component }) => component)
   const advice =
     withEmptyFiles.length > 0
-      ? `\`files\` is empty for ${listed(withEmptyFiles)}, which deploys no code, even with \`prepare\`. Add them to \`files\`, or remove that setting; in \`overrides\`, write \`files: null\`.`
+      ? `\`files\` is empty for ${firstListed(withEmptyFiles)}, which deploys no code, even with \`prepare\`. Add them to \`files\`, or remove that setting; in \`overrides\`, write \`files: null\`.`
       : 'Add them to `files`, or set `prepare`, which deploys a whole directory.'
-  return [`No component tracks these changed files: ${listed(changed)}. ${advice}`]
+  return [`No component tracks these changed files: ${firstListed(changed)}. ${advice}`]
 }
 
 /** Compares the directory of a service with its release, which was deployed at `sinceMs`. */

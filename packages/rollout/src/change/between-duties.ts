@@ -1,7 +1,7 @@
 import { type Beacon, dutiesGateOf, findSyncedBeacon } from '@windlass/facts/beacon'
 import { askRegistered } from '@windlass/facts/beacon-keys'
 import type { NodeContext } from '@windlass/facts/replica-call'
-import { spanInWords } from '@windlass/facts/validator-key'
+import { elapsedText } from '@windlass/interfaces/duration-text'
 import type { DutiesGateSpec } from '@windlass/interfaces/gate-spec'
 import type { Observation } from '@windlass/target/observation'
 import { isProcessSet } from '@windlass/target/resource-id'
@@ -102,7 +102,7 @@ export function dutyWarnings(
     if (slot === undefined)
       sentences.push(`It has no proposal up to epoch ${lastEpoch}; later ones cannot be known yet.`)
     else {
-      const when = slot === beacon.presentSlot ? 'which has begun' : `in ${spanInWords(timeTo(slot, beacon))}`
+      const when = slot === beacon.presentSlot ? 'which has begun' : `in ${elapsedText(timeTo(slot, beacon))}`
       sentences.push(
         `Its next proposal is in slot ${slot}, ${when}; those after epoch ${lastEpoch} cannot be known yet.`,
       )
@@ -138,7 +138,7 @@ export function awaitingProposals(
     for (;;) {
       const [next] = (await Promise.all(own.map((one) => nextProposal(one, signal)))).flat()
       if (next === undefined) return
-      report(`waiting ${spanInWords(next.ms)} for the proposal of ${next.component} in slot ${next.slot}`)
+      report(`waiting ${elapsedText(next.ms)} for the proposal of ${next.component} in slot ${next.slot}`)
       const untilMs = waitedMs + next.ms
       await clock.sleep({ ms: next.ms, signal })
       // Concurrent waits count only once towards the limit.

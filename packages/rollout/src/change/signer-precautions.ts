@@ -2,7 +2,7 @@ import { describeError } from '@windlass/errors/describe-error'
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { NodeContext } from '@windlass/facts/replica-call'
 import type { KeyedNode } from '@windlass/facts/shared-keys'
-import { spanInWords } from '@windlass/facts/validator-key'
+import { elapsedText } from '@windlass/interfaces/duration-text'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import type { RunPlanOptions } from '../run/run-plan.ts'
 import { pendingWaits, quietEpochs } from '../safety/keys/client-switch.ts'
@@ -87,7 +87,7 @@ type AwaitMoment = NonNullable<RunPlanOptions['awaitMoment']>
 async function switchWarnings(context: NodeContext, plan: RunnablePlan): Promise<readonly string[]> {
   return (await pendingWaits(context, plan)).map(
     ({ component, client, ms }) =>
-      `${component} waits ${spanInWords(ms)}, until ${quietEpochs} epochs after its previous client has ended, because ${client} would mistake that for a doppelganger. Its keys miss all duties meanwhile.`,
+      `${component} waits ${elapsedText(ms)}, until ${quietEpochs} epochs after its previous client has ended, because ${client} would mistake that for a doppelganger. Its keys miss all duties meanwhile.`,
   )
 }
 
@@ -97,7 +97,7 @@ function awaitingPredecessors(context: NodeContext, plan: RunnablePlan): AwaitMo
   return async (operation, report, signal) => {
     const [wait] = await pendingWaits({ ...context, signal }, { ...plan, operations: [operation] })
     if (wait === undefined) return
-    report(`waiting ${spanInWords(wait.ms)}, so that ${wait.client} cannot mistake its predecessor for a doppelganger`)
+    report(`waiting ${elapsedText(wait.ms)}, so that ${wait.client} cannot mistake its predecessor for a doppelganger`)
     await clock.sleep({ ms: wait.ms, signal })
 
     // A client may take the current epoch from the newest block, and the first slots of an epoch can be empty.

@@ -1,6 +1,6 @@
 import { mayFail } from '@windlass/errors/may-fail'
-import { listed } from '@windlass/facts/node-finding'
 import { blocksInWords, contradictedBlocksIn, copyNames } from '@windlass/interfaces/block-removal'
+import { listed } from '@windlass/interfaces/wording'
 import { awaitsKeyCheck, crashOf, isHeldForVotes } from '@windlass/target/condition'
 import type { ChangeContext } from '../change/change-context.ts'
 import { correction, repetition } from '../change/checked-advice.ts'

@@ -1,3 +1,4 @@
+import { counted } from '@windlass/interfaces/wording'
 import type { FieldOwner } from '@windlass/target/difference'
 import { hasEffect, storedOperation } from './operation-effect.ts'
 import type { FieldChange, Obstacle, Operation, Plan, Safety, StoredOperation } from './plan.ts'
@@ -140,9 +141,4 @@ function headline(counts: PlanDescription['counts'], operations: readonly Operat
 /** `adopts 14 objects, restarts 0 pods` */
 export function adoptionInWords({ objects, restartedPods }: NonNullable<PlanDescription['adoption']>): string {
   return `adopts ${counted(objects, 'object')}, restarts ${counted(restartedPods, 'pod')}`
-}
-
-/** `1 replica`, `2 replicas` */
-export function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`
 }

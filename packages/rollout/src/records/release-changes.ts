@@ -1,4 +1,5 @@
 import { jsonIn } from '@windlass/interfaces/json-text'
+import { firstListed } from '@windlass/interfaces/wording'
 import { componentsAsStored, type StoredComponent } from '@windlass/stack/stored-stack'
 import { comparableDescription } from '@windlass/stack/without-folders'
 import type { ProcessSet } from '@windlass/target/process-set'
@@ -177,7 +178,5 @@ function operationsInWords(operations: readonly Operation[]): readonly string[] 
 }
 
 function shortList(changes: readonly string[]): string {
-  const distinct = [...new Set(changes)]
-  const more = distinct.length - shownChanges
-  return `${distinct.slice(0, shownChanges).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
+  return firstListed([...new Set(changes)], shownChanges)
 }

@@ -1,6 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { mayFail } from '@windlass/errors/may-fail'
-import { spanInWords } from '@windlass/facts/validator-key'
+import { elapsedText } from '@windlass/interfaces/duration-text'
 import { ignoreDamage } from '@windlass/target/record-definition'
 import type { LeaseHolder, LeaseLock } from '@windlass/target/target'
 import type { TargetAccess, TargetContext } from '../store/target-context.ts'
@@ -74,8 +74,8 @@ async function acquire(options: LockOptions) {
     const work = (isWatcher(by) ? await workOf(by, options) : undefined) ?? announced ?? 'its work'
     const reason =
       isWatcher(by) || queues
-        ? `waiting up to ${spanInWords(watcherWaitMs)} for ${by.holder} to finish ${work}`
-        : `waiting up to ${spanInWords(ttlMs)} for the lock of ${by.holder}, which expires if that command was killed`
+        ? `waiting up to ${elapsedText(watcherWaitMs)} for ${by.holder} to finish ${work}`
+        : `waiting up to ${elapsedText(ttlMs)} for the lock of ${by.holder}, which expires if that command was killed`
     if (work !== announced) emit?.({ type: 'plan-delayed', reason, atMs: clock.nowMs() })
     announced = work
     await clock.sleep({ ms: Math.min(retryMs, leftMs), signal })

@@ -1,4 +1,5 @@
-import { keysInWords, spanInWords, type ValidatorKey } from '@windlass/facts/validator-key'
+import { keysInWords, type ValidatorKey } from '@windlass/facts/validator-key'
+import { elapsedText } from '@windlass/interfaces/duration-text'
 import type { CommandWords } from '../findings/advice.ts'
 import type { ReleaseSnapshot } from '../findings/snapshot.ts'
 import type { Trouble } from './troubles.ts'
@@ -59,7 +60,7 @@ function continued(run: Run | undefined, reading: Reading): Run {
 }
 
 function troubleOf({ component, id, replica, allowance }: ValidatorKey, missed: number, words: CommandWords): Trouble {
-  const outlook = allowance ? ` It can be jailed in ${spanInWords(allowance.leftMs)}.` : ''
+  const outlook = allowance ? ` It can be jailed in ${elapsedText(allowance.leftMs)}.` : ''
   return {
     key: [component, 'lasting-misses', id].join(' '),
     component,

@@ -1,4 +1,5 @@
 import { firstLine } from '@windlass/interfaces/log-text'
+import { firstListed } from '@windlass/interfaces/wording'
 import { hasCondition, isBlockedBy } from '@windlass/target/condition'
 import type { ObservedReplica } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
@@ -321,8 +322,6 @@ export function servingText(snapshot: ReleaseSnapshot): string {
   // The watcher can send a message before its own first probe has passed.
   const sender = watcherIn(expectedRelease(releases)?.description)
   const down = counted.flatMap(({ component, serving }) => (serving === 0 && component !== sender ? component : []))
-  const list = (names: readonly string[]) =>
-    names.slice(0, namedComponents).join(', ') +
-    (names.length > namedComponents ? ` and ${names.length - namedComponents} more` : '')
+  const list = (names: readonly string[]) => firstListed(names, namedComponents)
   return `Still serving: ${list(up) || 'nothing'}.${down.length > 0 ? ` Not serving: ${list(down)}.` : ''}`
 }

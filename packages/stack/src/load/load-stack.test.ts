@@ -134,11 +134,6 @@ describe('a valid stack file', () => {
   it.each([
     ['old Mac line endings', (text: string) => text.replaceAll('\n', '\r')],
     ['Windows line endings', (text: string) => text.replaceAll('\n', '\r\n')],
-    ['the fences of a Markdown code block', (text: string) => `\`\`\`yaml\n${text}\`\`\`\n`],
-    [
-      'text around a code block',
-      (text: string) => `Here is the file: use it.\n\n~~~yaml\n${text}~~~\nAnything else?\n`,
-    ],
     ['a document separator without a second document', (text: string) => `---\n${text}---\n`],
   ])('may have %s', async (_, save) => {
     expect(await loadedText(save(localStack))).toEqual(await loadedText(localStack))

@@ -1,3 +1,4 @@
+import { firstListed } from '@windlass/interfaces/wording'
 import type { StackTarget } from '../environment.ts'
 import type { StackFinding } from '../finding.ts'
 import { formatPath, type Path, valueAt } from '../path.ts'
@@ -84,7 +85,6 @@ function noteOn(settings: readonly string[], placeName: string): string {
   const names = [...new Set(settings)]
   // What protects data comes first.
   const rank = (name: string) => Number(name === 'rerunOn')
-  const shown = names.toSorted((a, b) => rank(b) - rank(a)).slice(0, shownSettings)
-  const more = names.length > shown.length ? ` and ${names.length - shown.length} more` : ''
-  return `No effect in ${placeName}, only in other environments: ${shown.join(', ')}${more}.`
+  const ranked = names.toSorted((a, b) => rank(b) - rank(a))
+  return `No effect in ${placeName}, only in other environments: ${firstListed(ranked, shownSettings)}.`
 }

@@ -1,6 +1,7 @@
 import { statSync } from 'node:fs'
 import { basename, join, relative } from 'node:path'
 import type { ComposeContainer } from '@windlass/interfaces/container-settings'
+import { counted } from '@windlass/interfaces/wording'
 import { composeFileNames, isComposeText } from '@windlass/stack/compose-description'
 import { isStoreImage } from '@windlass/stack/database-images'
 import { recogniseNode } from '@windlass/stack/known-nodes'
@@ -59,7 +60,7 @@ export async function describeCompose(
   return {
     text: `# yaml-language-server: $schema=windlass.schema.json\n${yamlOf({ name: named?.name, components: { compose: component } }, { compose: reached })}`,
     remarks: [
-      `Found ${containers.length} ${containers.length === 1 ? 'container' : 'containers'}. Add \`profiles\` if you use any.`,
+      `Found ${counted(containers.length, 'container')}. Add \`profiles\` if you use any.`,
       ...chains.map(
         ([name, { services }]) =>
           `The gates of the chain ${name} check ${services.join(', ')}. Check its \`port\`, and set its \`blockSeconds\`.`,

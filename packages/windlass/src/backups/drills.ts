@@ -1,8 +1,8 @@
+import { durationText } from '@windlass/interfaces/duration-text'
 import { readHistory } from '@windlass/rollout/history'
 import { migrationSince } from '@windlass/rollout/restored-jobs'
 import { type Drill, drillRecord } from '@windlass/target/drill'
 import type { RecordStore } from '@windlass/target/record-store'
-import { durationText } from '../reporters/duration-text.ts'
 
 export interface DatedDrill extends Drill {
   /** The release that has migrated the data since the drilled backup was taken. */

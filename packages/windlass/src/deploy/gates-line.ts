@@ -1,5 +1,5 @@
+import { durationText } from '@windlass/interfaces/duration-text'
 import type { Verdict } from '@windlass/rollout/verdict-schema'
-import { durationText } from '../reporters/duration-text.ts'
 
 export function heldPodsInWords(pods: readonly string[]): string {
   return `these pods keep an earlier template, so the new one is not verified on them: ${pods.join(', ')}`

@@ -2,9 +2,9 @@ import { type CheckResult, fails, passes, warns } from '@windlass/cluster/check-
 import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
 import { systemClock } from '@windlass/facts/clock'
+import { durationText } from '@windlass/interfaces/duration-text'
 import { objectNameOf } from '@windlass/render/object/context'
 import { originalNameOf } from '@windlass/stack/former-name'
-import { durationText } from '../reporters/duration-text.ts'
 import type { ActiveForm, Steps } from './standby.ts'
 
 const answerMs = 30_000

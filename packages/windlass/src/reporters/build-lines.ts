@@ -1,6 +1,6 @@
+import { roughDurationText } from '@windlass/interfaces/duration-text'
 import { crashLines, quotedLine } from '@windlass/interfaces/log-text'
 import type { BuildAttempt } from '@windlass/target/builds'
-import { roughDurationText } from './duration-text.ts'
 
 const runningLines = 5
 const states = { running: 'is running', failed: 'failed', interrupted: 'was interrupted' } as const

@@ -1,3 +1,5 @@
+import { durationText } from '@windlass/interfaces/duration-text'
+import { counted } from '@windlass/interfaces/wording'
 import type { Capacity } from '@windlass/rollout/capacity'
 import {
   type AmountAdvice,
@@ -7,8 +9,6 @@ import {
   cpuText,
   volumeRules,
 } from '@windlass/rollout/container-advice'
-import { counted } from '@windlass/rollout/describe-plan'
-import { durationText } from './duration-text.ts'
 import { tableLines } from './text-layout.ts'
 
 /** The measured usage, the recommended values with their rules, and whether they fit. */

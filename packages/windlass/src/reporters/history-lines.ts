@@ -1,10 +1,10 @@
+import { durationText, roughDurationText } from '@windlass/interfaces/duration-text'
 import type { ReleaseSummary } from '@windlass/rollout/history'
 import { measurementLines } from '@windlass/rollout/measurement'
 import { commitText, type ReleaseDetails } from '@windlass/rollout/release-details'
 import { isRisk } from '@windlass/rollout/unverified'
 import { type Verdict, versionLines } from '@windlass/rollout/verdict-schema'
 import type { CommandContext } from '../command.ts'
-import { durationText, roughDurationText } from './duration-text.ts'
 import { tableWithNotes } from './text-layout.ts'
 
 /** A release or an action. */

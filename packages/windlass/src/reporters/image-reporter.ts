@@ -1,5 +1,5 @@
+import { durationText } from '@windlass/interfaces/duration-text'
 import type { CommandContext, CommandResult } from '../command.ts'
-import { durationText } from './duration-text.ts'
 import { wantsEventLines } from './event-lines.ts'
 
 /** An image that a deploy builds, as `--json` shows it. */

@@ -1,6 +1,6 @@
+import { roughDurationText } from '@windlass/interfaces/duration-text'
 import { harmlessRemark, isRisk } from '@windlass/rollout/unverified'
 import { type Verdict, verdictLines } from '@windlass/rollout/verdict-schema'
-import { roughDurationText } from './duration-text.ts'
 
 /** The log is shortened to keep a failure within this many lines. Warnings and next steps never are. */
 const mostFailureLines = 12

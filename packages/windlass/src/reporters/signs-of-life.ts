@@ -1,5 +1,5 @@
+import { roughDurationText } from '@windlass/interfaces/duration-text'
 import type { Output, Terminal } from '../terminal.ts'
-import { roughDurationText } from './duration-text.ts'
 
 /** The reporters name what they wait for a little sooner, so this line covers only the other waits. */
 const longestSilenceMs = 15_000

@@ -1,10 +1,10 @@
+import { durationText } from '@windlass/interfaces/duration-text'
+import { sizeText } from '@windlass/interfaces/wording'
 import type { HealthReason, ReleaseHealth } from '@windlass/rollout/health'
 import { idleStateOf, type ReleaseStatusReport, type ReplicaStatus } from '@windlass/rollout/status'
 import { type ReportedReadiness, stoppedReason } from '@windlass/target/observation'
-import { durationText } from './duration-text.ts'
 import { tableLines } from './text-layout.ts'
 
-const bytesPerMiB = 2 ** 20
 const header = ['REPLICA', 'STATE', 'RELEASE', 'FOR', 'RESTARTS', 'MEMORY', 'HEIGHT', 'PEERS', 'ADDRESSES']
 
 /** Lists what `--verbose` adds to a status: every reason of the health, and all facts of the replicas and workloads. */
@@ -57,7 +57,7 @@ function replicaCells(replica: ReplicaStatus): string[] {
     ...(readiness.reason === 'External'
       ? ['-', '-', '-']
       : [String(release ?? 'unknown'), durationText(replica.ageMs), String(restarts)]),
-    memoryBytes === undefined ? '-' : `${Math.round(memoryBytes / bytesPerMiB)} MiB`,
+    memoryBytes === undefined ? '-' : sizeText(memoryBytes),
     height === undefined ? '-' : `${height}${lagBlocks === undefined ? '' : ` (lag ${lagBlocks})`}`,
     peers === undefined ? '-' : String(peers),
     addressText(addresses),

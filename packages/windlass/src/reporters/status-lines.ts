@@ -1,6 +1,8 @@
 import { majorityOf, type SignerState } from '@windlass/facts/clique-signers'
 import type { AddressLimits } from '@windlass/interfaces/daily-limit'
+import { roughDurationText } from '@windlass/interfaces/duration-text'
 import { limitsText } from '@windlass/interfaces/limit-text'
+import { firstListed } from '@windlass/interfaces/wording'
 import { adviceOn, type CommandWords, isUncheckedRollback, nextSteps } from '@windlass/rollout/advice'
 import type { Overview } from '@windlass/rollout/overview'
 import { partsOfFinding } from '@windlass/rollout/paragraph'
@@ -11,7 +13,6 @@ import { withCommandWords } from '@windlass/rollout/unverified'
 import { verdictLines, verified, versionLines } from '@windlass/rollout/verdict-schema'
 import type { Condition } from '@windlass/target/condition'
 import { buildLines } from './build-lines.ts'
-import { roughDurationText } from './duration-text.ts'
 import { keyLines } from './key-lines.ts'
 import { monitorLines } from './monitor-lines.ts'
 import { startLine } from './outcome-lines.ts'
@@ -62,8 +63,7 @@ export function statusLines(overview: Overview, words: CommandWords): readonly s
 /** Names the edited files that do not run, if there are any. */
 export function undeployedLines(files: readonly string[], { windlass }: CommandWords): readonly string[] {
   if (files.length === 0) return []
-  const more = files.length > shownFiles ? ` and ${files.length - shownFiles} more` : ''
-  return [`Not deployed: ${files.slice(0, shownFiles).join(', ')}${more}. To apply your edits: ${windlass('deploy')}`]
+  return [`Not deployed: ${firstListed(files, shownFiles)}. To apply your edits: ${windlass('deploy')}`]
 }
 
 function haltLine({ component, height, forMs, isCertain }: Overview['halts'][number]): string {

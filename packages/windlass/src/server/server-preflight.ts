@@ -1,5 +1,6 @@
 import { type CheckResult, fails, type Outcome, passes, warns } from '@windlass/cluster/check-result'
 import { isCodedError } from '@windlass/errors/coded-error'
+import { sizeText } from '@windlass/interfaces/wording'
 import type { LocalTarget } from '@windlass/local/local-target'
 import { findPortHolder } from '@windlass/local/port-holder'
 import { resticFault, resticRemedy, type ServerFacts } from '@windlass/local/server-facts'
@@ -97,8 +98,7 @@ function diskOutcome({ components }: Stack, { freeBytes }: ServerFacts): Outcome
     'storage' in one && one.storage ? bytes(one.storage.size) * ('replicas' in one ? one.replicas : 1) : 0,
   )
   const wanted = sizes.reduce((sum, size) => sum + size, 0)
-  const inGibibytes = (count: number) => `${(count / 2 ** 30).toFixed(1)} GiB`
-  const detail = `${inGibibytes(freeBytes)} are free, and the components expect up to ${inGibibytes(wanted)}`
+  const detail = `${sizeText(freeBytes)} are free, and the components expect up to ${sizeText(wanted)}`
   return freeBytes >= wanted ? passes(detail) : warns(detail, 'Put the state directory on a larger disk, with --home.')
 }
 

@@ -1,3 +1,4 @@
+import { sizeText } from '@windlass/interfaces/wording'
 import { type ComponentChildren, Fragment } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import type { Component, Replica, Rollout, Use } from '../../dashboard-state.ts'
@@ -8,7 +9,7 @@ import { Age } from '../parts/ago.tsx'
 import { CopiedText } from '../parts/copied-text.tsx'
 import { Mark, type Tone, UseBar } from '../parts/mark.tsx'
 import { toneOf } from '../parts/reason.ts'
-import { bytesText, countText, cpuText } from '../words.ts'
+import { countText, cpuText } from '../words.ts'
 import { isPermanent, isStopped, isWhole, readyReplicas } from './component-state.ts'
 import { LastEnd } from './last-end.tsx'
 import { LogButton } from './log-button.tsx'
@@ -204,7 +205,7 @@ function Figures({ replicas }: Pick<Component, 'replicas'>) {
         <UseBar use={sum(replicas.map(({ cpu }) => cpu))} text={cpuText} />
       </td>
       <td class="detail">
-        <UseBar use={sum(replicas.map(({ memory }) => memory))} text={bytesText} />
+        <UseBar use={sum(replicas.map(({ memory }) => memory))} text={sizeText} />
       </td>
       <td class="detail">{[...new Set(replicas.map(({ release }) => release ?? '?'))].join(', ')}</td>
     </>

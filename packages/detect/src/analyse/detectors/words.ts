@@ -1,3 +1,4 @@
+import { firstListed, listed } from '@windlass/interfaces/wording'
 import { shortAddress } from '../history/address.ts'
 import type { Amount, Assets } from '../history/assets.ts'
 
@@ -22,9 +23,7 @@ const maxNamedRecipients = 3
 
 /** Lists the first recipients, and counts the rest. */
 export function recipientsText(names: readonly string[]): string {
-  const parts = names.slice(0, maxNamedRecipients)
-  if (names.length > parts.length) parts.push(`${names.length - parts.length} more`)
-  return parts.length > 1 ? `${parts.slice(0, -1).join(', ')} and ${parts.at(-1)}` : parts.join()
+  return names.length > maxNamedRecipients ? firstListed(names, maxNamedRecipients) : listed(names)
 }
 
 export function dollarsText(usd: number): string {

@@ -1,5 +1,5 @@
-import { spanText } from '@windlass/facts/node-phase'
 import { alertBounds } from '@windlass/interfaces/alert-bounds'
+import { spanText } from '@windlass/interfaces/duration-text'
 import type { ContainerUse, Survey, VolumeUse } from '@windlass/target/survey'
 import { bytesText } from '../../capacity/container-advice.ts'
 import type { Baseline } from '../../gates/baseline-record.ts'

@@ -1,6 +1,6 @@
 import { mayFail } from '@windlass/errors/may-fail'
 import type { GateState } from '@windlass/facts/gate-state'
-import { listed } from '@windlass/facts/node-finding'
+import { listed } from '@windlass/interfaces/wording'
 import type { Rendered } from '@windlass/target/resource'
 import { haltHeightIn } from '../../plan/chain-gate.ts'
 import type { Release } from '../../records/release.ts'

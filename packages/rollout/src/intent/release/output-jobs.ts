@@ -1,5 +1,5 @@
-import { listed } from '@windlass/facts/node-finding'
 import { parseOutputs } from '@windlass/interfaces/job-outputs'
+import { listed } from '@windlass/interfaces/wording'
 import { nameIn, namesIn } from '@windlass/stack/former-name'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import type { Observation } from '@windlass/target/observation'

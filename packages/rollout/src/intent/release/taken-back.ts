@@ -1,3 +1,4 @@
+import { firstListed } from '@windlass/interfaces/wording'
 import { hiddenValues } from '@windlass/interfaces/container-settings'
 import { componentsAsStored } from '@windlass/stack/stored-stack'
 import { comparableDescription } from '@windlass/stack/without-folders'
@@ -57,11 +58,10 @@ export async function takenBackWarnings(options: {
       .filter((path) => !/^components\.[^.]+\.upgrade\b/.test(path))
     for (const path of fields) changes.delete(path)
     if (fields.length === 0 || options.kinds?.includes(release.intent.kind) === false) return []
-    const more = fields.length > shownFields ? ` and ${fields.length - shownFields} more` : ''
     const by = authorOf(release.by)
     if (release.intent.kind === 'deploy' && by === authorOf(options.holder ?? '')) return []
-    const names = fields.slice(0, shownFields).map(fieldName)
-    return `This takes back what release ${release.number} changed (${intentText(release)}, by ${by}): ${names.join(', ')}${more}.`
+    const names = firstListed(fields.map(fieldName), shownFields)
+    return `This takes back what release ${release.number} changed (${intentText(release)}, by ${by}): ${names}.`
   })
 }
 

@@ -1,3 +1,4 @@
+import { firstListed } from '@windlass/interfaces/wording'
 import type { Holder, ResourceDifference } from '@windlass/target/difference'
 import { isSettingField, isWindlassMark, objectFields, withLabelMap } from '@windlass/target/object-fields'
 import type { Resource, Workload } from '@windlass/target/resource'
@@ -71,8 +72,7 @@ const shownFields = 3
 
 /** Names the first few paths, and counts the others. */
 export function firstOf(paths: readonly string[]): string {
-  const more = paths.length > shownFields ? ` and ${paths.length - shownFields} more` : ''
-  return `${paths.slice(0, shownFields).join(', ')}${more}`
+  return firstListed(paths, shownFields)
 }
 
 function userManifestRefusal(

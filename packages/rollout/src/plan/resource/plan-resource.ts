@@ -1,4 +1,5 @@
 import { countsPower } from '@windlass/facts/chain-spec'
+import { counted } from '@windlass/interfaces/wording'
 import { canonicalJson } from '@windlass/target/canonical-json'
 import { crashOf, hasCondition } from '@windlass/target/condition'
 import { whyPodsAreHeld } from '@windlass/target/object-traits'
@@ -8,7 +9,6 @@ import type { Resource, Workload } from '@windlass/target/resource'
 import { processBody } from '@windlass/target/resource-body'
 import { isKind, isProcessSet } from '@windlass/target/resource-id'
 import { chainGateOf, haltUpgradeOf } from '../chain-gate.ts'
-import { counted } from '../describe-plan.ts'
 import { changesOnlyBackup, changesSinceApplied, isRenamed, type ResourceStep, subjectOf } from '../plan-context.ts'
 import {
   compareReplicas,

@@ -1,7 +1,7 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { dutiesGateOf, findBeacon } from '@windlass/facts/beacon'
 import type { NodeContext } from '@windlass/facts/replica-call'
-import { spanInWords } from '@windlass/facts/validator-key'
+import { elapsedText } from '@windlass/interfaces/duration-text'
 import type { Holder } from '@windlass/target/claim'
 import type { RunnablePlan } from '../../plan/action-operation.ts'
 import type { ClientSwitch } from '../../plan/plan.ts'
@@ -66,6 +66,6 @@ export async function switchOutlasts(
   if (timeoutMs === undefined) return undefined
   const wait = (await pendingWaits(context, plan)).find(({ ms }) => ms >= timeoutMs)
   if (wait === undefined) return undefined
-  const message = `${wait.component} must wait ${spanInWords(wait.ms)} before ${wait.client} starts, which exceeds the time limit.`
+  const message = `${wait.component} must wait ${elapsedText(wait.ms)} before ${wait.client} starts, which exceeds the time limit.`
   return new CodedError('ROLLOUT_TIMEOUT_TOO_SHORT', message, { hint: 'Nothing was changed. Raise or omit --timeout.' })
 }

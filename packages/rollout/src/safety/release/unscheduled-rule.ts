@@ -1,6 +1,6 @@
 import { heightAfter, secondsUntil } from '@windlass/facts/block-pace'
 import { newestDetails, newestStatus } from '@windlass/facts/chain-facts'
-import { spanText } from '@windlass/facts/node-phase'
+import { spanText } from '@windlass/interfaces/duration-text'
 import { type StackChange, unscheduledRule, upgradeKeyFor } from '@windlass/stack/change'
 import type { Stack } from '@windlass/stack/stack'
 import { statusOf } from '../../findings/status.ts'

@@ -1,4 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import { firstListed } from '@windlass/interfaces/wording'
 import { namespaceComponent, type RuleName, rulesOff } from '@windlass/stack/namespace-rules'
 import { hasKindName, type KindName } from '@windlass/target/resource-id'
 import type { StackRule } from './release-facts.ts'
@@ -33,8 +34,7 @@ export const userManifestRule: StackRule = {
     )
     const pods = imposed.length === 0 ? [] : ((await target.otherPods?.podsOfOthers(signal)) ?? [])
     if (pods.length === 0) return undefined
-    const more = pods.length > shownPods ? ` and ${pods.length - shownPods} more` : ''
-    const message = `The release would impose its rules (${imposed.join(', ')}) on pods that already run here: ${pods.slice(0, shownPods).join(', ')}${more}.`
+    const message = `The release would impose its rules (${imposed.join(', ')}) on pods that already run here: ${firstListed(pods, shownPods)}.`
     const hint = `Set each under environments.${stack.environment}.rules. To leave the pods alone: { podSecurity: unchanged, defaultDeny: false, quota: false, limits: false }.`
     return new CodedError('WINDLASS_RULES_IMPOSED', message, { hint, details: { pods } })
   },

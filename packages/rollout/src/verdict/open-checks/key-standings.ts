@@ -2,7 +2,8 @@ import { askValidatorKeys } from '@windlass/facts/ask-keys'
 import { withDeadline } from '@windlass/facts/clock'
 import { isCometBft } from '@windlass/facts/cosmos-upgrade'
 import type { Unverified } from '@windlass/facts/gate-state'
-import { groupInWords, isPunished, spanInWords } from '@windlass/facts/validator-key'
+import { groupInWords, isPunished } from '@windlass/facts/validator-key'
+import { elapsedText } from '@windlass/interfaces/duration-text'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import { observeChains } from '../../findings/observe-chains.ts'
@@ -30,7 +31,7 @@ export async function jailWarnings(context: TargetContext, stop: ChosenReplicas)
       return `${name} may be jailed while it is stopped. No node has said how long the chain allows.`
     if (key?.allowance === undefined) return []
     const { misses, leftMs } = key.allowance
-    const outlook = `The chain allows ${name} to miss ${misses} more blocks, so it can be jailed in ${spanInWords(leftMs)}.`
+    const outlook = `The chain allows ${name} to miss ${misses} more blocks, so it can be jailed in ${elapsedText(leftMs)}.`
     return seen?.hasWitness ? outlook : `${outlook} Without another node or a \`reference\`, no warning will follow.`
   })
 }

@@ -1,4 +1,5 @@
 import { isCodedError } from '@windlass/errors/coded-error'
+import { counted } from '@windlass/interfaces/wording'
 import type { ClusterNeed } from '@windlass/render/kubernetes/cluster-needs'
 import type { SourceFindings } from '@windlass/render/source-findings'
 import { checkStack } from '@windlass/stack/load-stack'
@@ -127,8 +128,4 @@ function needLines({ environment, needs }: PlaceNeeds): readonly string[] {
 function usersText(components: readonly string[]): string {
   if (components.length === 0) return ''
   return components.length > 4 ? `, for ${components.length} components` : `, for ${components.join(', ')}`
-}
-
-function counted(count: number, noun: string): string {
-  return count === 1 ? `1 ${noun}` : `${count} ${noun}s`
 }

@@ -1,5 +1,6 @@
 import type { GateFacts } from '@windlass/facts/gate-state'
 import { firstLine } from '@windlass/interfaces/log-text'
+import { counted } from '@windlass/interfaces/wording'
 import type { RolloutEvent } from '@windlass/rollout/rollout-event'
 import { type Condition, decodeReason } from '@windlass/target/condition'
 
@@ -96,7 +97,7 @@ function failureLine({ phase, component, failure, isExcused }: Failed): string {
 
 /** The line for one change, with the number of objects that were applied before it. */
 function changeLine({ phase, component, reason }: Started, others = 0): string {
-  const before = others === 0 ? '' : ` (${others} other ${others === 1 ? 'object' : 'objects'} first)`
+  const before = others === 0 ? '' : ` (${counted(others, 'other object')} first)`
   const subject = reason.split(/:? /, 1)[0] === component ? '' : `${component}: `
   return line(phase, `${subject}${reason}${before}`)
 }

@@ -1,7 +1,7 @@
+import { roughDurationText } from '@windlass/interfaces/duration-text'
 import type { ComponentChange, RolloutEvent } from '@windlass/rollout/rollout-event'
 import type { CommandContext } from '../../command.ts'
 import type { Output } from '../../terminal.ts'
-import { roughDurationText } from '../duration-text.ts'
 import { operationLines, shortened } from './operation-lines.ts'
 
 type EventOf<Type> = Extract<RolloutEvent, { type: Type }>

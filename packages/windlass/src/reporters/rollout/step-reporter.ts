@@ -1,5 +1,5 @@
+import { durationText } from '@windlass/interfaces/duration-text'
 import type { RolloutEvent } from '@windlass/rollout/rollout-event'
-import { durationText } from '../duration-text.ts'
 import { type ProgressContext, wantsEventLines } from '../event-lines.ts'
 import { type DetailLines, noticeLine } from './rollout-reporter.ts'
 

@@ -2,6 +2,7 @@ import { stat } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
+import { firstListed } from '@windlass/interfaces/wording'
 import type { FileRecord } from '../../files/file-record.ts'
 import type { Cells } from '../../tables/cells.ts'
 import { usualMeanings } from '../../tables/column-mapping.ts'
@@ -261,6 +262,5 @@ function printable(name: string): string {
 }
 
 function listed(names: readonly string[]): string {
-  const more = names.length > maxListedColumns ? ` and ${names.length - maxListedColumns} more` : ''
-  return `${names.slice(0, maxListedColumns).join(', ') || 'none'}${more}`
+  return firstListed(names, maxListedColumns) || 'none'
 }

@@ -1,5 +1,5 @@
 import { mayFail } from '@windlass/errors/may-fail'
-import { listed } from '@windlass/facts/node-finding'
+import { listed } from '@windlass/interfaces/wording'
 import { currentNameOf } from '@windlass/stack/former-name'
 import { objectName } from '@windlass/target/resource-id'
 import type { Evidence } from '../../../findings/collect-evidence.ts'

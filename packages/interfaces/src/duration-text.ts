@@ -17,3 +17,17 @@ export function roughDurationText(ms: number): string {
   if (ms < 2 * hourMs) return `${Math.round(ms / minuteMs)} min`
   return ms < 2 * dayMs ? `${Math.round(ms / hourMs)} h` : `${Math.round(ms / dayMs)} d`
 }
+
+/** Returns one unit only, rounded down: `40 s`, `12 min`, `15 h` */
+export function elapsedText(ms: number): string {
+  if (ms < 2 * minuteMs) return `${Math.floor(ms / 1_000)} s`
+  return ms < 2 * hourMs ? `${Math.floor(ms / minuteMs)} min` : `${Math.floor(ms / hourMs)} h`
+}
+
+/** For sentences: `40 minutes`, `5 hours`, `97 days` */
+export function spanText(ms: number): string {
+  const hours = ms / hourMs
+  if (ms < 2 * minuteMs) return `${Math.ceil(ms / 1_000)} s`
+  if (hours < 2) return `${Math.round(hours * 60)} minutes`
+  return hours < 100 ? `${Math.round(hours)} hours` : `${Math.round(hours / 24)} days`
+}
