@@ -199,7 +199,7 @@ test('a new pod may fail until a post-upgrade hook has migrated, and the old one
   writeChart(place, failing)
   const { stdout, stderr } = await place.run('plan')
   expect(stdout + stderr).toContain('db-init migrates after the update')
-  expectVerdict(await deployChart(place, failing), { outcome: 'failed', left: 'migrating' })
+  expectVerdict(await deployChart(place, failing), { outcome: 'failed', left: 'partial', mustStay: true })
   expect(
     await kubectl(place.namespace, 'get', 'deployment', 'api', '--output=jsonpath={.metadata.labels.version}'),
   ).toBe('502')

@@ -75,7 +75,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   ],
   'rollout/intent': ['.', 'release'],
   service: ['.'],
-  stack: ['change', 'load', 'compose', 'checks', 'derived', '.', 'components'],
+  stack: ['change', 'load', 'compose', 'checks', 'derived', '.', 'conversions', 'components'],
   target: ['target.ts', 'cluster-groups.ts', 'local-groups.ts', 'claims', 'warnings', '.', 'records'],
   windlass: [
     'main.ts',

@@ -15,7 +15,7 @@ import {
   timeoutsSchema,
 } from './environment.ts'
 import { buildsSchema } from './registry.ts'
-import { withStrimziAsExternal } from './stored-strimzi.ts'
+import { currentDescription } from './conversions/stored-description.ts'
 
 /** The nodes of each chain in the other clusters of an environment, and how to reach those of a cluster. */
 const elsewhereSchema = z.record(
@@ -68,7 +68,7 @@ const currentStackSchema = z.strictObject({
  * A description resolved for one of its environments: overrides merged, defaults applied, disabled components omitted,
  * file paths absolute. Plain JSON, so that it can be stored with a release and `set` can start from it.
  */
-export const stackSchema = z.preprocess(withStrimziAsExternal, currentStackSchema)
+export const stackSchema = z.preprocess(currentDescription, currentStackSchema)
 
 export type Stack = z.infer<typeof stackSchema>
 export type LocalPods = NonNullable<Stack['localPods']>

@@ -1,3 +1,4 @@
+import { withoutRemovedSettings } from './conversions/stored-description.ts'
 import { type Component, componentSchema } from './component.ts'
 import type { Stack } from './stack.ts'
 
@@ -41,7 +42,7 @@ export function componentsAsStored(description: unknown): Readonly<Record<string
 function withDefaults(components: ReturnType<typeof componentsAsStored>): StoredStack['components'] {
   const parsed = Object.entries(components).map(([name, stored]) => [
     name,
-    componentSchema.safeParse(stored).data ?? stored,
+    componentSchema.safeParse(withoutRemovedSettings(stored)).data ?? stored,
   ])
   return Object.fromEntries(parsed)
 }

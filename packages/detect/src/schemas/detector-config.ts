@@ -153,7 +153,6 @@ export const detectorSettingsSchema = z.strictObject({
         .describe('Hours between two trainings; 24 if left out, and with 0 new models are trained only on request'),
     })
     .prefault({}),
-  onlineForest: z.enum(['shadow', 'active']).optional().describe('Accepted for older configurations; it has no effect'),
   accounts: z.int().min(1024).optional().describe('Addresses whose history is kept; 131,072 if left out'),
   ownAddresses: z
     .array(ownEntrySchema)
@@ -237,6 +236,8 @@ export const detectorSettingsSchema = z.strictObject({
 export const detectorConfigSchema = z
   .strictObject({
     ...detectorSettingsSchema.shape,
+    // A rollback may start this program with a stored configuration that has the key.
+    onlineForest: z.string().optional().describe('Has no effect'),
     name: z.string(),
     dataDir: z.string().describe('Directory of the trained models'),
     listenHost: z.string().default('127.0.0.1'),

@@ -25,10 +25,8 @@ test('an alert is signed and retried, even after a restart, and kept when all at
   let status = 503
   receiver.app.post('/hook', async ({ headers, body }, reply) => {
     const signed = `${headers['webhook-id']}.${headers['webhook-timestamp']}.${JSON.stringify(body)}`
-    const signatureWith = (key: string | Buffer) => `v1,${createHmac('sha256', key).update(signed).digest('base64')}`
-    // The first is that of earlier versions, the second that of Standard Webhooks.
     const decoded = Buffer.from(secret.replace('whsec_', ''), 'base64')
-    expect(headers['webhook-signature']).toBe(`${signatureWith(secret)} ${signatureWith(decoded)}`)
+    expect(headers['webhook-signature']).toBe(`v1,${createHmac('sha256', decoded).update(signed).digest('base64')}`)
     received.push({ id: headers['webhook-id'], hash: (body as { data: { hash: string } }).data.hash })
     return reply.code(status).send({})
   })
@@ -73,7 +71,7 @@ test('an alert is signed and retried, even after a restart, and kept when all at
 test.each([
   ['a secret of the receiver', /^v1,[A-Za-z0-9+/]+=$/],
   // The official library gives this signature for the same id, time and body.
-  ['MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw', /^v1,\S+ v1,MCE8\+M7A\/NqGWO96pWYUgSjaBr58V9StxMqy6kzxJlo=$/],
+  ['MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw', /^v1,MCE8\+M7A\/NqGWO96pWYUgSjaBr58V9StxMqy6kzxJlo=$/],
 ])('signs with the secret %j', (secret, expected) => {
   expect(signatureOf(secret, 'id.1000000000.body')).toMatch(expected)
 })

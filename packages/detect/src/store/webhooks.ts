@@ -309,15 +309,12 @@ async function send(
   if (!reply.ok) throw new Error(`HTTP status ${reply.status}`)
 }
 
-/**
- * Returns two signatures: one with the secret as it is written, for receivers of earlier versions (up to format 2), and that of Standard
- * Webhooks, whose key is the decoded secret.
- */
+/** Signs as Standard Webhooks specifies, with the decoded secret. A secret that is not base64 is used as it is written. */
 export function signatureOf(secret: string, signed: string): string {
   const encoded = secret.replace(/^whsec_/, '')
   const isBase64 = encoded.length % 4 === 0 && /^[A-Za-z0-9+/]+={0,2}$/.test(encoded)
-  const keys = isBase64 ? [secret, Buffer.from(encoded, 'base64')] : [secret]
-  return keys.map((key) => `v1,${createHmac('sha256', key).update(signed).digest('base64')}`).join(' ')
+  const key = isBase64 ? Buffer.from(encoded, 'base64') : secret
+  return `v1,${createHmac('sha256', key).update(signed).digest('base64')}`
 }
 
 function digestOf(text: string): string {

@@ -19,7 +19,7 @@ export const checkOutputs = eachComponent(({ draft, system }) => {
       if (writers.length === 0) return []
       return { path, severity: 'warning', message, hint: 'Name the job that writes it.', ...alternatives(job, writers) }
     }
-    // Earlier versions (up to format 3) passed such a text on.
+    // Unless the component has outputs, the text may be meant for a shell, as `$(deploy.sh)` is.
     const severity = names.length > 0 ? 'error' : 'warning'
     const hint = 'Declare it under `outputs` of a job of this environment.'
     return { path, severity, message: `\`${job}\` has no output \`${name}\``, hint, ...alternatives(name, names) }

@@ -48,9 +48,7 @@ export async function preflight(options: PreflightFlags, context: CommandContext
     exists: stackFiles.exists,
   })
   const mirrors = (options.mirror ?? []).map(mirrorOf)
-  // The workflows of 0.4.0 run this command only in their job `plan`, and do not know the flag.
-  const { GITHUB_JOB, STACK_FILE } = context.environment
-  const isReadOnly = options.readOnly || (GITHUB_JOB === 'plan' && STACK_FILE !== undefined)
+  const isReadOnly = options.readOnly === true
   const { description, checks } = await (stack.target === 'local' ? onServer : onCluster)(
     stack,
     { mirrors, isReadOnly, thresholds: { ...stack.preflight, areDefaults: !setsPreflight } },

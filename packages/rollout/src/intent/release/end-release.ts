@@ -10,11 +10,9 @@ import { failedChecksOf, withFailedChecks } from '../../records/failed-checks.ts
 import { lastDeployed, writeRelease } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
 import { migrationRemarks } from '../../records/released-sentences.ts'
-import type { Verdict } from '../../records/verdict-schema.ts'
 import { type RunPlanOptions, runPlan } from '../../run/run-plan.ts'
 import { refusalsInWords } from '../../safety/check-plan.ts'
 import { rememberSigners } from '../../safety/read-situation.ts'
-import { undoRisks } from '../../verdict/decision/undo-risks.ts'
 import { failedChecksAfter, failuresAmong } from '../../verdict/failed-results.ts'
 import { type CheckResult, unverifiedAmong } from '../../verdict/final-checks/final-check.ts'
 import type { Trace } from '../../verdict/judge.ts'
@@ -86,14 +84,7 @@ async function completed(
       ...untestedVersions(run.release, run.current, { stays: ofRollback ?? [], isAutomatic: false }),
     ],
     rechecked: { results: [...results, ...later], decided, testRequests: checks?.measurement() },
-    left: hasFailed ? leftForWorkflows(run) : undefined,
   }
-}
-
-/** Returns `left` for a failed release that is too risky to undo. Workflows from 0.4.0 roll back unless it is `migrating`. */
-export function leftForWorkflows(run: ReleaseRun): Verdict['left'] {
-  const isRisky = run.facts.breaking.length > 0 || Object.values(undoRisks(run, [])).some(Boolean)
-  return isRisky ? 'migrating' : undefined
 }
 
 /** Removes obsolete resources. A failed removal causes only a remark, because the next release tries again. */

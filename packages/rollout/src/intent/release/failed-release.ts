@@ -9,7 +9,6 @@ import { describeMigration, lastLineOf } from '../../run/migrations.ts'
 import type { DecidedFault } from '../../verdict/decision/circumstances.ts'
 import { isTouched, type Trace } from '../../verdict/judge.ts'
 import { backupsOfMigrations, effectsOfFailure, withAttempts } from './data/lasting-effects.ts'
-import { leftForWorkflows } from './end-release.ts'
 import { finishRelease } from './record-release.ts'
 import type { ReleaseEnd, ReleaseRun } from './release-context.ts'
 import type { FailedRun, FailureEnd } from './roll-back.ts'
@@ -95,7 +94,7 @@ export async function recordFailure(run: FailedRelease, end: FailureEnd): Promis
   const mayRetry = plan.intent.kind === 'rollback' && aftermath.kind !== 'migrating' && !run.signal.aborted
   const reruns = mayRetry ? await jobsToRerun(run, rollback, { ...run, failure }) : []
   const result = { state: end.status, release: entry, remarks, evidence, aftermath, reruns, decided }
-  const left = (decided.decision.reason === undefined ? undefined : leftForWorkflows(run)) ?? leftBy[aftermath.kind]
+  const left = leftBy[aftermath.kind]
   const backups = aftermath.kind === 'migrating' ? await backupsOfMigrations(run) : []
   return { result, entry, left, stays: [...stays, ...backups], unverified, testRequests: end.testRequests }
 }

@@ -191,7 +191,7 @@ test('a release that may not be undone replaces no further replica, also in its 
   const { deploy, versions } = await checkedApi(hasTypo, { version: 1, settings })
   const failed = {
     state: 'failed',
-    verdict: { left: 'migrating', next: [{ command: { name: 'rollback' } }] },
+    verdict: { left: 'partial', mustStay: true, next: [{ command: { name: 'rollback' } }] },
   }
   expect(await deploy({ version: 2, settings })).toMatchObject(failed)
   expect(await deploy({ version: 2, settings })).toMatchObject(failed)

@@ -1,5 +1,17 @@
 import { expect, test } from 'vitest'
-import { parseStack } from './stack.ts'
+import { parseStack } from '../stack.ts'
+import { storedStack } from '../stored-stack.ts'
+
+function description(config: object) {
+  const detector = { kind: 'detector', sources: [{ kind: 'blocks', path: 'mainnet-sample' }], config }
+  return { name: 'shop', environment: 'local', target: 'local', preflight: {}, components: { detector } }
+}
+
+test.each([parseStack, storedStack])('a stored `onlineForest` is dropped by %o', (read) => {
+  const { components } = read(description({ alertsPerDay: 7, onlineForest: 'shadow' }))
+  expect(components).toEqual(read(description({ alertsPerDay: 7 })).components)
+  expect(components['detector']).toMatchObject({ replicas: 1, config: { alertsPerDay: 7 } })
+})
 
 test.each([
   [{}, 'shop-kafka-kafka-bootstrap:9192'],

@@ -1,0 +1,42 @@
+import { z } from 'zod'
+
+const storedSchema = z.looseObject({ name: z.string(), components: z.record(z.string(), z.unknown()) })
+
+const strimziSchema = z.looseObject({
+  kind: z.literal('broker'),
+  form: z.literal('strimzi'),
+  formerName: z.string().optional(),
+  ports: z.looseObject({ kafka: z.int() }),
+})
+
+const onlineForestSchema = z.looseObject({
+  kind: z.literal('detector'),
+  config: z.looseObject({ onlineForest: z.string() }),
+})
+
+/** Converts a description that any version has stored into the present format. */
+export function currentDescription(description: unknown): unknown {
+  const stored = storedSchema.safeParse(description).data
+  if (stored === undefined) return description
+  const components = Object.entries(stored.components).map(([name, component]) => [
+    name,
+    withoutRemovedSettings(withStrimziAsExternal(component, name, stored.name)),
+  ])
+  return { ...stored, components: Object.fromEntries(components) }
+}
+
+/** Formats up to 11 stored the `onlineForest` of a detector, which had no effect. */
+export function withoutRemovedSettings(component: unknown): unknown {
+  const detector = onlineForestSchema.safeParse(component).data
+  if (detector === undefined) return component
+  const { onlineForest: _, ...config } = detector.config
+  return { ...detector, config }
+}
+
+/** Formats up to 11 stored brokers with `form: strimzi`. They are external, at the address that their clients had. */
+function withStrimziAsExternal(component: unknown, name: string, stack: string): unknown {
+  const broker = strimziSchema.safeParse(component).data
+  if (broker === undefined) return component
+  const address = `${stack}-${broker.formerName ?? name}-kafka-bootstrap:${broker.ports.kafka}`
+  return { ...broker, form: 'external', bootstrap: [address] }
+}
