@@ -1,3 +1,4 @@
+import { readSnapshot } from '../store/snapshot.ts'
 import { expect, test } from 'vitest'
 import { seededRandom } from '../models/random.ts'
 import { State } from '../store/state.ts'
@@ -157,6 +158,6 @@ test('gives the same results after a reorganisation and a restart', () => {
   expect(before.add(fork)).not.toEqual([])
   before.state.revertTo((blocks[split]?.number ?? 0) - 1)
   const after = new Watch()
-  after.state.restore(before.state.snapshot())
+  after.state.restore(readSnapshot(before.state.snapshot()))
   expect(after.add(blocks.slice(split))).toEqual(expected)
 })

@@ -1,3 +1,4 @@
+import { type LabelledTransaction, labelledTransaction } from './conversions/labelled-transaction.ts'
 import { forecastSeriesSchema } from '@windlass/interfaces/stream-status'
 import type { Label } from '../store/label.ts'
 import { type Evidence, harmOfUsd, isSentByService, lossLevels, type Surroundings } from './detectors/detector.ts'
@@ -8,7 +9,7 @@ import { isTokenCall } from './history/calls.ts'
 import { type ChainEvent, isDust, mayTrade } from './history/chain-event.ts'
 import { largestOf, onlyGains, type Party, partyIn } from './history/ledger.ts'
 import type { Approval, Movement, Payment } from './history/movement.ts'
-import { Allowances, allowanceFactor, hasUnknownRecipients, labelledPayments } from './losses/allowances.ts'
+import { Allowances, allowanceFactor, hasUnknownRecipients } from './losses/allowances.ts'
 import { LabelledDays } from './losses/labelled-days.ts'
 import { payerRoleOf } from './losses/payments.ts'
 
@@ -70,7 +71,7 @@ export class Lessons {
   }
 
   private constructor(labels: readonly Label[]) {
-    const ofTransactions = labels.filter(({ transaction }) => !transaction.isBlock)
+    const ofTransactions = labels.flatMap(({ label, transaction }) => transaction.isBlock ? [] : { label, transaction: labelledTransaction(transaction) })
     for (const { label, transaction } of ofTransactions) {
       this.labelledDays.add(label, transaction)
       this.#countKind(transaction.detector, label === 'benign' ? 'dismissed' : 'confirmed')
@@ -89,8 +90,8 @@ export class Lessons {
   }
 
   /** Allows the payments of a dismissed alert and, unless it was about a loss, mutes its kind for its addresses. */
-  #allow(transaction: Label['transaction']): void {
-    for (const payment of labelledPayments(transaction)) this.#allowances.add(payment)
+  #allow(transaction: LabelledTransaction): void {
+    for (const payment of transaction.payments) this.#allowances.add(payment)
     if (isLimitedToLoss(transaction)) return
     const { detector, from, to, addresses = [] } = transaction
     // The address that acts may be neither the sender nor the recipient, as in a transfer of tokens.
@@ -99,7 +100,7 @@ export class Lessons {
   }
 
   /** Tracks the attackers of a confirmed attack, and the function that they called. */
-  #track(transaction: Label['transaction']): void {
+  #track(transaction: LabelledTransaction): void {
     this.#attacks.add(transaction.hash)
     const attackers = attackersOf(transaction).map((address) => parseAddress(address))
     for (const attacker of attackers) this.#attackers.set(attacker.tail, attacker)
@@ -110,7 +111,7 @@ export class Lessons {
   }
 
   /** Ends the tracking that a dismissal refutes: its function is in ordinary use, or its address has honest business. */
-  #endTracking(transaction: Label['transaction']): void {
+  #endTracking(transaction: LabelledTransaction): void {
     this.#calls.delete(transaction.features?.['selector'] ?? Number.NaN)
     const attacker = clearedBy(transaction)
     const address = attacker === undefined ? undefined : parseAddress(attacker)
@@ -224,7 +225,8 @@ export function lessonsOf(
   own: readonly string[] = [],
 ): { readonly hash: string; readonly text: string }[] {
   const lessons = Lessons.from(all)
-  return labels.map(({ hash, label, transaction }) => {
+  return labels.map(({ hash, label, transaction: stored }) => {
+    const transaction = labelledTransaction(stored)
     const { detector, from, isBlock, monitors } = transaction
     if (isBlock) return { hash, text: `The alert names no transaction, so no address is tracked. ${monitorsStay}` }
     const kind = detector === undefined ? undefined : lessons.verdictOn(detector, parseAddress(from))
@@ -259,10 +261,10 @@ export function lessonsOf(
 }
 
 /** Says which alerts a benign label prevents. */
-function dismissalText(transaction: Label['transaction']): string {
+function dismissalText(transaction: LabelledTransaction): string {
   const { detector, from } = transaction
-  const [first, ...others] = labelledPayments(transaction)
-  if (detector !== 'excess-fee' && labelledPayments(transaction).some(hasUnknownRecipients))
+  const [first, ...others] = transaction.payments
+  if (detector !== 'excess-fee' && transaction.payments.some(hasUnknownRecipients))
     return 'The recipients of its coins are unknown without callTraces, so the daily limit still applies to such payments.'
   if (first && (detector === undefined || detector === 'monitor' || isLimitedToLoss(transaction))) {
     const amount = (allowanceFactor * Number(first.amount)).toLocaleString('en', { maximumSignificantDigits: 6 })
@@ -276,22 +278,22 @@ function dismissalText(transaction: Label['transaction']): string {
   return `${from} and its recipient raise no ${detector} alerts. This hides no loss of your own addresses.`
 }
 
-function isLoss({ detector, addresses = [] }: Label['transaction']): boolean {
+function isLoss({ detector, addresses = [] }: LabelledTransaction): boolean {
   return addresses.some(({ role }) => role === payerRoleOf(detector))
 }
 
 /** Returns whether a benign label covers only its payments. A collector is dismissed for all who pay it, except the user. */
-function isLimitedToLoss(transaction: Label['transaction']): boolean {
-  return transaction.detector !== 'collector' && isLoss(transaction) && labelledPayments(transaction).length > 0
+function isLimitedToLoss(transaction: LabelledTransaction): boolean {
+  return transaction.detector !== 'collector' && isLoss(transaction) && transaction.payments.length > 0
 }
 
 /** Returns the attacker whose tracking ends if this alert is dismissed. */
-function clearedBy({ detector, addresses = [] }: Label['transaction']): string | undefined {
+function clearedBy({ detector, addresses = [] }: LabelledTransaction): string | undefined {
   return detector === 'known-attacker' ? addresses.find(({ role }) => role === 'attacker')?.address : undefined
 }
 
 /** Returns the addresses that a confirmed attack puts under watch. For a pool or router, those are the recipients of its proceeds. */
-function attackersOf(transaction: Label['transaction']): string[] {
+function attackersOf(transaction: LabelledTransaction): string[] {
   const { payments = [] } = transaction
   const attackers = suspectsOf(transaction).flatMap((suspect) => {
     const routed = payments.filter(({ via }) => via === suspect)
@@ -301,7 +303,7 @@ function attackersOf(transaction: Label['transaction']): string[] {
 }
 
 /** Returns the addresses that seem to have gained from an attack. The caller of a monitored contract may be its owner. */
-function suspectsOf(transaction: Label['transaction']): string[] {
+function suspectsOf(transaction: LabelledTransaction): string[] {
   const { detector, monitors, beneficiary, matches = [], addresses = [], payments = [] } = transaction
   if (monitors === undefined && detector !== 'monitor') {
     const hasThief = ['victim', 'thief'].every((wanted) => addresses.some(({ role }) => role === wanted))
@@ -317,7 +319,7 @@ function suspectsOf(transaction: Label['transaction']): string[] {
 }
 
 /** Victims pay a thief; a thief calls a contract. Returns `undefined` if the alert names a victim only. */
-function attackerOf(transaction: Label['transaction']): string | undefined {
+function attackerOf(transaction: LabelledTransaction): string | undefined {
   const { detector, from, to, value, features, beneficiary, addresses = [] } = transaction
   if (nuisances.has(detector)) return undefined
   const isAttacker = (role: string) => attackerRoles.has(role) || (detector === 'fan-out' && role === 'sender')
@@ -327,7 +329,7 @@ function attackerOf(transaction: Label['transaction']): string | undefined {
   if (beneficiary !== undefined) return beneficiary
   // A row of a table of transfers has neither calldata nor a value, and is addressed to its token.
   if (to !== null && (features?.['calldata_bytes'] ?? 0) === 0) return value === '0' ? undefined : to
-  // Earlier versions (up to format 3) did not store who got the tokens. Their sender is the victim.
+  // If nobody is known to have got the tokens, their sender is the victim.
   return isTokenCall(`0x${(features?.['selector'] ?? 0).toString(16).padStart(8, '0')}`) ? undefined : from
 }
 

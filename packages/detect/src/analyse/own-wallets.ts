@@ -4,13 +4,12 @@ import type { Outcome } from './alert.ts'
 import { unannounced } from './announcements/unannounced.ts'
 import type { Finding } from './finding.ts'
 import { limitsInForce } from './habits/daily-limits.ts'
-import { migrateOutflows } from './habits/earlier-outflows.ts'
 import { LargeApprovals } from './habits/large-approvals.ts'
 import { Outflows } from './habits/outflows.ts'
 import { Payers } from './habits/payers.ts'
 import { UnjudgedAssets } from './habits/unjudged-assets.ts'
 import { type Outflow, type OutflowContext, unusualOutflow } from './habits/unusual-outflow.ts'
-import { addressKey } from './history/address.ts'
+import { type Address, addressKey } from './history/address.ts'
 import type { Assets } from './history/assets.ts'
 import type { ChainEvent } from './history/chain-event.ts'
 import { withAlert } from './join-alerts.ts'
@@ -51,13 +50,13 @@ export class OwnWallets {
     if (addresses === 0) return
     this.#outflows = new Outflows(state, { addresses, recipients })
     this.#approvals = new LargeApprovals(state)
-    migrateOutflows(state, this.#outflows)
   }
 
   /** Must follow a restore, with the time of the latest block. */
   afterRestore(latestSeconds: number): void {
-    const days = this.#outflows?.afterRestore()
-    this.payers.afterRestore({ daysOf: (id) => days?.get(addressKey(id)) ?? 0, latestSeconds })
+    const byPayer = Map.groupBy(this.#outflows?.recordedDays() ?? [], ({ payer }) => addressKey(payer))
+    const daysOf = (id: Address) => byPayer.get(addressKey(id))?.flatMap(({ days }) => days).length ?? 0
+    this.payers.afterRestore({ daysOf, latestSeconds })
   }
 
   /** Adds what the own addresses pay in a transaction, which is read `live`, comes from a file of the `past`, or is a `preview`. */

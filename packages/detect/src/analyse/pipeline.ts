@@ -1,3 +1,5 @@
+import { readSnapshot } from '../store/snapshot.ts'
+import { currentSnapshot } from './conversions/current-snapshot.ts'
 import { isAtLeast } from '@windlass/interfaces/alert-choice'
 import type { AddressLimits } from '@windlass/interfaces/daily-limit'
 import type { Forecast } from '@windlass/interfaces/stream-status'
@@ -120,6 +122,7 @@ export class Pipeline {
   readonly wallets: OwnWallets
   readonly #state: State
   readonly #own: OwnAddresses
+  readonly #activeAccounts: number
   readonly #habits: Habits
   readonly #history: History
   readonly #rules: Rules
@@ -150,6 +153,7 @@ export class Pipeline {
     const own = new OwnAddresses(options.ownAddresses, options.watches)
     this.#rules = new Rules({ state, history: this.#history, records: active, alertsPerDay, own, assets: this.#assets })
     this.#own = own
+    this.#activeAccounts = active
     this.#habits = new Habits(state, active)
     this.counted = new CountedTransactions(state)
     this.#forecast = new ChainForecast({ state, alertsPerDay, isFile: options.isFinal })
@@ -374,9 +378,7 @@ export class Pipeline {
    * @throws CodedError `DETECT_SNAPSHOT_INVALID`; the pipeline is unchanged then.
    */
   restore(snapshot: Uint8Array): void {
-    this.#state.restore(snapshot)
-    this.prices.afterRestore(this.counted.chain?.id)
-    this.#rules.party.arrivals?.afterRestore()
+    this.#state.restore(currentSnapshot(readSnapshot(snapshot), this.#own, this.#activeAccounts))
     this.wallets.afterRestore(this.#forecast.latestBlockSeconds)
   }
 }

@@ -84,3 +84,15 @@ export function invalidSnapshot(why: string, cause?: unknown): CodedError {
     cause,
   })
 }
+
+/** Returns the numbers of a region, if the snapshot has it. */
+export function regionIn({ regions }: SnapshotContent, name: string): Float64Array | undefined {
+  return regions.find((region) => region.name === name)?.numbers
+}
+
+/** Lists the used records of a stored table, if there is one. Each begins with the four numbers of its key. */
+export function* recordsIn(table: Float64Array | undefined, fields: number): Generator<Float64Array> {
+  if (table === undefined) return
+  for (let at = 0; at < table.length; at += fields)
+    if (table[at] !== 0 || table[at + 1] !== 0) yield table.subarray(at, at + fields)
+}

@@ -1,13 +1,12 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { BlockJournal } from './block-journal.ts'
-import { invalidSnapshot, readSnapshot, writeSnapshot } from './snapshot.ts'
+import { invalidSnapshot, type SnapshotContent, writeSnapshot } from './snapshot.ts'
 
 /** Number of blocks that can be undone. Ethereum finalises a block after 64 others. */
 const revertibleBlocks = 128
 /** 128 MiB. On chains whose blocks change more numbers, fewer blocks can be undone. */
 const maxJournalNumbers = 2 ** 24
 const defaultPageLength = 16
-const keyLength = 4
 
 /** State of one part of the pipeline. Its size is fixed, so memory stays constant. */
 export interface Region {
@@ -30,7 +29,6 @@ interface NamedRegion extends Region {
 /** The complete state of the pipeline in flat arrays. Snapshots copy them, and journals of old numbers undo blocks. */
 export class State {
   readonly #regions: NamedRegion[] = []
-  readonly #migrations = new Map<string, (stored: Float64Array) => void>()
   readonly #isFinal: boolean
   #journals: BlockJournal[] = []
   /** Journal of the current block. The initial one is for changes before the first block. */
@@ -51,6 +49,10 @@ export class State {
   /** The latest block; -1 before the first. */
   get block(): number {
     return this.#journals.at(-1)?.block ?? this.#settledBlock
+  }
+
+  get regions(): SnapshotContent['regions'] {
+    return this.#regions
   }
 
   /**
@@ -75,15 +77,6 @@ export class State {
     }
     this.#regions.push({ name, numbers, saveOld, savedIn, pageLength, resize })
     return { numbers, saveOld }
-  }
-
-  /** Lets {@link restore} pass each record of an earlier version's table to `convert`, as its key and a reader of its fields. */
-  migrate(name: string, fields: number, convert: (key: Float64Array, read: (field: number) => number) => void): void {
-    this.#migrations.set(name, (stored) => {
-      for (let at = 0; at < stored.length; at += fields)
-        if (stored[at] !== 0 || stored[at + 1] !== 0)
-          convert(stored.subarray(at, at + keyLength), (field) => stored[at + field] as number)
-    })
   }
 
   /** Starts a block: later changes belong to it. Ignores an earlier block, whose changes belong to the current one. */
@@ -159,14 +152,12 @@ export class State {
   }
 
   /**
-   * Replaces the state with a snapshot. One of an earlier version (up to format 1) may lack some regions, which are then empty, and
-   * contain others, which are ignored. If regions are resized, the blocks of the snapshot can no longer be undone.
+   * Replaces the state with a snapshot. Regions that it lacks are then empty, and those that this state lacks are
+   * ignored. If regions are resized, the blocks of the snapshot can no longer be undone.
    *
-   * @throws CodedError `DETECT_SNAPSHOT_INVALID` if the snapshot is damaged or has another layout; the state is unchanged
-   *   then.
+   * @throws CodedError `DETECT_SNAPSHOT_INVALID` if the snapshot has another layout; the state is unchanged then.
    */
-  restore(snapshot: Uint8Array): void {
-    const { settledBlock, regions, journals } = readSnapshot(snapshot)
+  restore({ settledBlock, regions, journals }: SnapshotContent): void {
     // For each stored region, the index of the current one, or -1. Of several with the same name, the first counts.
     const places = regions.map(({ name }, index) =>
       regions.findIndex((one) => one.name === name) < index ? -1 : this.#regions.findIndex((one) => one.name === name),
@@ -181,7 +172,6 @@ export class State {
     for (const { numbers, stored, fits, resize } of kept)
       if (fits) numbers.set(stored)
       else resize?.(stored)
-    for (const { name, numbers } of regions) this.#migrations.get(name)?.(numbers)
     const isResized = kept.some(({ fits }) => !fits)
     this.#settledBlock = (isResized ? journals.at(-1)?.block : undefined) ?? settledBlock
     this.#journals = isResized ? [] : journals.map((journal) => BlockJournal.restore(journal, places))

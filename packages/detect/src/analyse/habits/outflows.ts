@@ -1,5 +1,5 @@
 import type { State } from '../../store/state.ts'
-import { type Address, addressKey } from '../history/address.ts'
+import { type Address } from '../history/address.ts'
 import type { Payment } from '../history/movement.ts'
 import { firstField, groupByLast, RecordTable, seenAtField } from '../history/record-table.ts'
 import { allOwnAddresses } from '../own-addresses.ts'
@@ -105,22 +105,17 @@ export class Outflows {
     })
   }
 
-  /** Must follow a restore. Returns for how many days each payer has records, by the key of its ID. */
-  afterRestore(): ReadonlyMap<string, number> {
+  /** Lists for each payer and asset the days that have a record, and the day of its last use. */
+  recordedDays(): { readonly payer: Address; readonly days: readonly number[]; readonly lastDay: number }[] {
     const { numbers } = this.#payers
-    const counts = new Map<string, number>()
-    const days: number[] = []
+    const recorded = []
     for (let at = 0; at < numbers.length; at += payerFields) {
       const record = numbers.subarray(at, at + payerFields)
       const [head = 0, tail = 0, , , seenAt = 0] = record
-      const paidDays = seenAt === 0 ? [] : daysIn(record).flatMap(({ day }) => day || [])
-      if (paidDays.length === 0) continue
-      const id = addressKey({ head, tail })
-      counts.set(id, (counts.get(id) ?? 0) + paidDays.length)
-      days.push(...paidDays, dayOf(seenAt))
+      const days = seenAt === 0 ? [] : daysIn(record).flatMap(({ day }) => day || [])
+      if (days.length > 0) recorded.push({ payer: { head, tail }, days, lastDay: dayOf(seenAt) })
     }
-    this.waiting.afterRestore(days)
-    return counts
+    return recorded
   }
 
   /** Adds to what a recipient has got from all own addresses today. Returns that total, and its highest day that counts. */

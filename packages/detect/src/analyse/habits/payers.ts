@@ -1,11 +1,10 @@
+import { recordsIn } from '../../store/snapshot.ts'
 import type { Region, State } from '../../store/state.ts'
 import { type Address, addressKey, parseAddress } from '../history/address.ts'
 import { keyOf } from '../monitors/folding.ts'
 import { addressesOf, type OwnAddresses, type OwnEntry } from '../own-addresses.ts'
 
-const regionName = 'own-payers'
-/** A row begins with an address, and the ID of its payer. */
-const field = { nameKey: 4, listedAt: 5 }
+/** A row has an address, and the ID, name key and time of listing of its payer. */
 const fields = 6
 /** A region that changes its size ends the undoing of blocks, so it grows in large steps. */
 const rowStep = 2_048
@@ -48,13 +47,8 @@ export class Payers {
   constructor(state: State, own: OwnAddresses) {
     this.#own = own
     const rows = rowStep * Math.max(1, Math.ceil((2 * own.listed.length) / rowStep))
-    // The rows of a snapshot depend on its settings, so they are read one by one, and never copied.
-    this.#region = state.region(regionName, rows * fields, fields, () => {})
-    state.migrate(regionName, fields, ([head = 0, tail = 0, idHead = 0, idTail = 0], read) => {
-      const id = { head: idHead, tail: idTail }
-      const payer = { id, nameKey: read(field.nameKey), listedAtSeconds: read(field.listedAt) }
-      this.#stored.set(addressKey({ head, tail }), { address: { head, tail }, payer })
-    })
+    // The rows of a snapshot with other settings may not fit, so they are read one by one.
+    this.#region = state.region('own-payers', rows * fields, fields, (stored) => this.#readRows(stored))
     this.afterRestore({ daysOf: () => 0, latestSeconds: 0 })
   }
 
@@ -75,13 +69,14 @@ export class Payers {
 
   /** Gives each entry its payer. Must follow a restore. */
   afterRestore({ daysOf, latestSeconds }: Restored): void {
+    this.#readRows(this.#region.numbers)
     const inherited = this.#inheritedPayers(daysOf)
     const taken = new Set([...this.#stored.values()].map(({ payer }) => addressKey(payer.id)))
     for (const { id } of inherited.values()) taken.add(addressKey(id))
     this.#ofEntries = new Map()
     for (const entry of this.#own.entries) {
       const addresses = parsedAddressesOf(entry)
-      // Snapshots of earlier versions (up to format 11) have no rows, and so no entry is known to be new.
+      // Without stored rows, no entry is known to be new.
       const isNew = this.#stored.size > 0 && !addresses.some((address) => this.#stored.has(addressKey(address)))
       const payer = inherited.get(entry) ?? {
         id: takeId(addresses[0] as Address, taken),
@@ -91,6 +86,14 @@ export class Payers {
     }
     this.#storeRows()
     this.#stored.clear()
+  }
+
+  #readRows(numbers: Float64Array): void {
+    for (const row of recordsIn(numbers, fields)) {
+      const [head = 0, tail = 0, idHead = 0, idTail = 0, nameKey = 0, listedAtSeconds = 0] = row
+      const payer = { id: { head: idHead, tail: idTail }, nameKey, listedAtSeconds }
+      this.#stored.set(addressKey({ head, tail }), { address: { head, tail }, payer })
+    }
   }
 
   /** Entries that were joined keep the longest history. Of entries that were split, the one with the earlier name keeps it. */

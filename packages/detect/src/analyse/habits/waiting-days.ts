@@ -24,7 +24,7 @@ export function dayOf(atSeconds: number): number {
 export class WaitingDays {
   /** The day of the first payment of any own address; 0 before it. */
   readonly #firstDay: Region
-  /** The last day of a history of an earlier version (up to format 11), in which every day counted at once. */
+  /** Up to this day, every day counts at once. Only a converted history has one. */
   readonly #lastEarlierDay: Region
   readonly #recipients: RecordTable
 
@@ -39,13 +39,6 @@ export class WaitingDays {
     if (numbers[0] !== 0 && (numbers[0] as number) <= dayOf(atSeconds)) return
     saveOld(0, 1)
     numbers[0] = dayOf(atSeconds)
-  }
-
-  /** Must follow a restore, with all days that the history has records of. */
-  afterRestore(days: readonly number[]): void {
-    if (this.#firstDay.numbers[0] !== 0 || days.length === 0) return
-    this.#firstDay.numbers[0] = days.reduce((one, other) => Math.min(one, other))
-    this.#lastEarlierDay.numbers[0] = days.reduce((one, other) => Math.max(one, other))
   }
 
   /** Returns whether a day is a week old, or belongs to the first week of the history, which has nothing older. */

@@ -66,7 +66,7 @@ export class Assets {
   /** Returns whether a label or a limit means an asset by a name. */
   isNamed(token: Address | undefined, name: string): boolean {
     const known = this.#find(token)?.name
-    // Up to 0.5.0, labels called every unknown coin ETH, and on a test network so does everybody.
+    // On a test network everybody calls the coin ETH, and so may a stored label.
     return known === name || (known === unknownChain.coin.name && name === ethereum.coin.name)
   }
 

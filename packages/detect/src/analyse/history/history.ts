@@ -170,7 +170,7 @@ export class History {
     return at < 0 ? undefined : this.#relationAt(at)
   }
 
-  /** Adds all digits to an address with which `owner` has a history, unless an earlier version (up to format 2) stored it. */
+  /** Adds all digits to an address with which `owner` has a history, if they are stored. */
   inFull(owner: Address, other: Address): Address {
     const at = (2 * this.#findPair(owner, other)) / pairFields
     const [high = 0, low = 0] = at < 0 ? [] : this.#middles.numbers.subarray(at, at + 2)

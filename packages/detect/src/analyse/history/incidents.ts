@@ -50,7 +50,6 @@ export class Incidents {
   readonly #counts: Region
 
   constructor({ state }: { readonly state: State }) {
-    // Snapshots of earlier versions (up to format 3) have ranks without damage or decay under other names, which are ignored.
     this.#table = new RecordTable({ state, name: 'ranked-incidents', records, fields })
     this.#counts = state.region('incident-ranks', kinds * counters, counters)
   }

@@ -2,7 +2,6 @@ import type { Label } from '../../store/label.ts'
 import { type Address, addressZero, isSameAddress, parseAddress } from '../history/address.ts'
 import type { Amount, Assets } from '../history/assets.ts'
 import type { Payment } from '../history/movement.ts'
-import { payerRoleOf } from './payments.ts'
 
 /** A benign label covers this many times its amount a day. */
 export const allowanceFactor = 3
@@ -61,20 +60,6 @@ export function labelledAmount({ token: address, name, amount }: LabelledPayment
 /** Returns whether a stored payment is of coins whose recipients only a trace would show. */
 export function hasUnknownRecipients({ to, token, via }: LabelledPayment): boolean {
   return (token === null || via !== undefined) && isSameAddress(parseAddress(to), addressZero)
-}
-
-/** Returns the payments of a labelled transaction. Up to 0.4.0, only its roles were stored, which may show a single one. */
-export function labelledPayments(transaction: Label['transaction']): readonly LabelledPayment[] {
-  const { detector, payments, addresses = [], amounts = [] } = transaction
-  if (payments !== undefined) return payments
-  const withRole = (wanted: string | undefined) =>
-    addresses.flatMap(({ role, address }) => (role === wanted ? address : []))
-  const [from] = withRole(payerRoleOf(detector))
-  const [to, second] = ['recipient', 'look-alike', 'thief'].map(withRole).find(({ length }) => length > 0) ?? []
-  const [amount] = amounts
-  if (from === undefined || to === undefined || amount === undefined) return []
-  const isClear = second === undefined && amounts.length === 1 && !`${from}${to}${amount.token}`.includes('…')
-  return isClear ? [{ from, to, ...amount }] : []
 }
 
 function keyOf(from: Address, to?: Address): string {

@@ -1,6 +1,6 @@
 import { transferTopics } from '../../read/transactions/transfer-topics.ts'
-import type { Region, State } from '../../store/state.ts'
-import { type Address, addressInWord, addressKey, fullAddress, isSameAddress, parseHex } from '../history/address.ts'
+import type { State } from '../../store/state.ts'
+import { type Address, addressInWord, fullAddress, isSameAddress, parseHex } from '../history/address.ts'
 import type { ChainEvent } from '../history/chain-event.ts'
 import { firstField, groupByLast, hashOf, RecordTable, seenAtField } from '../history/record-table.ts'
 import { allOwnAddresses, type OwnAddresses } from '../own-addresses.ts'
@@ -9,11 +9,6 @@ const records = 8_192
 /** The field before it is unused, and keeps the layout of stored snapshots. */
 const field = { isAskedFor: firstField + 1 }
 const costField = firstField
-const version = 1
-
-/** The layouts of 0.6.0. A record begins with the four numbers of its key. */
-const earlierPair = { paidAt: 8, fields: 13 }
-const earlierHolding = { receivedAt: 7, fields: 8 }
 
 /** The tokens of one own address at some time. */
 interface Holding {
@@ -27,10 +22,6 @@ export class Arrivals {
   readonly #own: OwnAddresses
   readonly #tokens: RecordTable
   readonly #costs: RecordTable
-  /** It is 0 in a snapshot of 0.6.0 or earlier. */
-  readonly #version: Region
-  /** While such a snapshot is restored, the times at which each own address has last paid its recipients. */
-  readonly #earlierPayments = new Set<string>()
 
   constructor(state: State, own: OwnAddresses) {
     const common = { state, records, groupOfKey: groupByLast }
@@ -42,30 +33,8 @@ export class Arrivals {
       importantFields: [field.isAskedFor],
     })
     this.#costs = new RecordTable({ ...common, name: 'own-unit-costs', fields: costField + 1 })
-    this.#version = state.region('own-arrivals-version', 1)
-    this.afterRestore()
-    this.#migrate(state)
-  }
-
-  /** Earlier versions stored only observed balances. One that arrived just when its owner paid something was asked for. */
-  #migrate(state: State): void {
-    const isDue = (owner: Address) => this.#version.numbers[0] === 0 && this.#own.isListed(owner)
-    state.migrate('pairs', earlierPair.fields, ([head = 0, tail = 0], read) => {
-      if (isDue({ head, tail })) this.#earlierPayments.add(`${addressKey({ head, tail })} ${read(earlierPair.paidAt)}`)
-    })
-    state.migrate('holdings', earlierHolding.fields, ([head = 0, tail = 0, tokenHead = 0, tokenTail = 0], read) => {
-      const owner = { head, tail }
-      const atSeconds = read(earlierHolding.receivedAt)
-      if (!isDue(owner) || atSeconds === 0) return
-      const holding = { owner, token: { head: tokenHead, tail: tokenTail }, atSeconds }
-      if (this.#earlierPayments.has(`${addressKey(owner)} ${atSeconds}`)) this.markAskedFor(holding)
-    })
-  }
-
-  /** Must follow a restore. */
-  afterRestore(): void {
-    this.#version.numbers[0] = version
-    this.#earlierPayments.clear()
+    // The stored format has this mark.
+    state.region('own-arrivals-version', 1).numbers[0] = 1
   }
 
   isAskedFor(owner: Address, token: Address): boolean {

@@ -1,9 +1,10 @@
+import type { LabelledTransaction } from '../conversions/labelled-transaction.ts'
 import type { Label } from '../../store/label.ts'
 import { daySeconds } from '../habits/outflows.ts'
 import { dayOf } from '../habits/waiting-days.ts'
 import { type Address, addressKey, parseAddress } from '../history/address.ts'
 import type { Amount, Assets } from '../history/assets.ts'
-import { hasUnknownRecipients, type LabelledPayment, labelledAmount, labelledPayments } from './allowances.ts'
+import { hasUnknownRecipients, type LabelledPayment, labelledAmount } from './allowances.ts'
 
 /** Returns whether an address belongs to the payer in question, which may have several. */
 type IsPayer = (address: Address) => boolean
@@ -19,15 +20,12 @@ export class LabelledDays {
   readonly #benignPayers = new Map<number, Address[]>()
   readonly #dismissed = new Map<number, { from: Address; payment: LabelledPayment; atSeconds: number }[]>()
 
-  add(label: Label['label'], transaction: Label['transaction']): void {
+  add(label: Label['label'], transaction: LabelledTransaction): void {
     const atSeconds = Number(transaction.timestamp)
     const day = dayOf(atSeconds)
-    const payments = labelledPayments(transaction)
+    const { payments, payers } = transaction
     if (label === 'attack') {
-      // Up to 0.6.0, only alerts stored their payments. The payer may then be a wallet contract that the sender called.
-      const called = transaction.payments === undefined && transaction.value === '0' ? transaction.to : null
-      for (const payer of [transaction.from, called, ...payments.map(({ from }) => from)])
-        if (payer !== null) append(this.#victims, day, parseAddress(payer))
+      for (const payer of payers) append(this.#victims, day, parseAddress(payer))
       for (const { to } of payments) this.#attackRecipients.add(addressKey(parseAddress(to)))
       return
     }

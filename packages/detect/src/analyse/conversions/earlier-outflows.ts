@@ -1,8 +1,9 @@
 import { ethereum } from '../../read/transactions/public-chains.ts'
-import type { State } from '../../store/state.ts'
+import { recordsIn, regionIn, type SnapshotContent } from '../../store/snapshot.ts'
+import { State } from '../../store/state.ts'
 import { type Address, addressZero } from '../history/address.ts'
 import { allOwnAddresses } from '../own-addresses.ts'
-import { daySeconds, dollars, type Outflows } from './outflows.ts'
+import { daySeconds, dollars, Outflows } from '../habits/outflows.ts'
 
 /** The layouts of 0.5.0. A record begins with the four numbers of its key. */
 const payer = {
@@ -18,10 +19,31 @@ const payer = {
 const recipient = { startedAt: 5, total: 7, highest: 8, fields: 12 }
 const rankedDays = 3
 
-/** Lets a snapshot of 0.5.0 fill the outflows. Its highest days have no dates, so they count as the days before its last. */
-export function migrateOutflows(state: State, outflows: Outflows): void {
-  state.migrate('own-outflows', payer.fields, ([head = 0, tail = 0, assetHead = 0, assetKey = 0], read) => {
-    if (head === allOwnAddresses.head) return
+/** Returns the regions of the outflows for a snapshot of 0.7.0 or earlier, in which every day counted at once. */
+export function convertedOutflows(
+  snapshot: SnapshotContent,
+  size: { readonly addresses: number; readonly recipients: number },
+): SnapshotContent['regions'] {
+  if (regionIn(snapshot, 'first-outflow-day')) return []
+  const state = new State({ isFinal: true })
+  const outflows = new Outflows(state, size)
+  if (regionIn(snapshot, 'outflows-2')) state.restore({ ...snapshot, journals: [] })
+  else addUndatedOutflows(snapshot, outflows)
+  const days = outflows.recordedDays().flatMap(({ days, lastDay }) => [...days, lastDay])
+  days.sort((one, other) => one - other)
+  return [
+    { name: 'first-outflow-day', numbers: Float64Array.of(days[0] ?? 0) },
+    { name: 'last-earlier-outflow-day', numbers: Float64Array.of(days.at(-1) ?? 0) },
+    ...state.regions,
+  ]
+}
+
+/** Adds the outflows of a snapshot of 0.5.0. Its highest days have no dates, so they count as the days before its last. */
+function addUndatedOutflows(snapshot: SnapshotContent, outflows: Outflows): void {
+  for (const record of recordsIn(regionIn(snapshot, 'own-outflows'), payer.fields)) {
+    const [head = 0, tail = 0, assetHead = 0, assetKey = 0] = record
+    const read = (field: number) => record[field] as number
+    if (head === allOwnAddresses.head) continue
     for (const { asset, scale } of assetsOf(assetHead, assetKey)) {
       const key = { payer: { head, tail }, asset, atSeconds: read(payer.startedAt) }
       const totalsOf = (field: number) => ({ paid: scale * read(field), toNew: scale * read(field), traded: 0 })
@@ -34,8 +56,10 @@ export function migrateOutflows(state: State, outflows: Outflows): void {
         outflows.addToDay({ ...key, atSeconds }, dayOf(payer.highestTotals + rank, payer.highestToOne + rank))
       }
     }
-  })
-  state.migrate('own-recipients', recipient.fields, ([, , assetKeyOrHead = 0, headAndTail = 0], read) => {
+  }
+  for (const record of recordsIn(regionIn(snapshot, 'own-recipients'), recipient.fields)) {
+    const [, , assetKeyOrHead = 0, headAndTail = 0] = record
+    const read = (field: number) => record[field] as number
     const head = Math.max(0, assetKeyOrHead)
     const to = { head, tail: headAndTail - head }
     const atSeconds = read(recipient.startedAt)
@@ -43,7 +67,7 @@ export function migrateOutflows(state: State, outflows: Outflows): void {
       outflows.addToRecipient({ asset, atSeconds: atSeconds - daySeconds }, to, scale * read(recipient.highest))
       outflows.addToRecipient({ asset, atSeconds }, to, scale * read(recipient.total))
     }
-  })
+  }
 }
 
 /** 0.5.0 priced the coin of an unknown chain as ether. That coin now has no price, so dollars are also stored as coins. */
