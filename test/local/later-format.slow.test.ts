@@ -2,7 +2,11 @@ import { expect, test } from 'vitest'
 import { Place } from '../support/harness/place.ts'
 import { programProject, serverAnswering } from '../support/harness/program-project.ts'
 
-test('beside a release of a later format, only logs, stop and down work', async () => {
+test.each([
+  ['home/records/release-000002.json', { format: 99 }],
+  ['home/secrets/revisions.json', { version: 99 }],
+  ['home/records/start-rules.json', { version: 99 }],
+])('beside %s in a later format, only logs, stop and down work', async (record, mark) => {
   await using place = await Place.make()
   const { describe, windlass, get } = programProject(place)
   describe({})
@@ -10,8 +14,7 @@ test('beside a release of a later format, only logs, stop and down work', async 
     place.write('api/main.js', serverAnswering(String(version)))
     expect(await windlass('deploy')).toMatch(/^0 /)
   }
-  const record = 'home/records/release-000002.json'
-  const later = JSON.stringify({ format: 99, ...JSON.parse(place.read(record)) })
+  const later = JSON.stringify({ ...JSON.parse(place.read(record)), ...mark })
   place.write(record, later)
   place.write('api/main.js', serverAnswering('3'))
 

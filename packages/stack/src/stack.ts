@@ -4,6 +4,7 @@ import { componentSchema } from './component.ts'
 import { externalChainSchema } from './components/external-chain.ts'
 import { nameSchema } from './components/name.ts'
 import { localPodSchema } from './components/settings/pod.ts'
+import { currentDescription } from './conversions/stored-description.ts'
 import {
   failoverSchema,
   meshSchema,
@@ -15,7 +16,6 @@ import {
   timeoutsSchema,
 } from './environment.ts'
 import { buildsSchema } from './registry.ts'
-import { currentDescription } from './conversions/stored-description.ts'
 
 /** The nodes of each chain in the other clusters of an environment, and how to reach those of a cluster. */
 const elsewhereSchema = z.record(

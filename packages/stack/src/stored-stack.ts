@@ -1,5 +1,5 @@
-import { withoutRemovedSettings } from './conversions/stored-description.ts'
 import { type Component, componentSchema } from './component.ts'
+import { withoutRemovedSettings } from './conversions/stored-description.ts'
 import type { Stack } from './stack.ts'
 
 type FieldOf<Union> = Union extends unknown ? keyof Union : never

@@ -1,6 +1,6 @@
-import { readSnapshot } from '../store/snapshot.ts'
 import { expect, test } from 'vitest'
 import { seededRandom } from '../models/random.ts'
+import { readSnapshot } from '../store/snapshot.ts'
 import { State } from '../store/state.ts'
 import { ChainForecast } from './chain-forecast.ts'
 import { chainEventOf } from './history/chain-event.ts'

@@ -1,6 +1,6 @@
-import { type LabelledTransaction, labelledTransaction } from './conversions/labelled-transaction.ts'
 import { forecastSeriesSchema } from '@windlass/interfaces/stream-status'
 import type { Label } from '../store/label.ts'
+import { type LabelledTransaction, labelledTransaction } from './conversions/labelled-transaction.ts'
 import { type Evidence, harmOfUsd, isSentByService, lossLevels, type Surroundings } from './detectors/detector.ts'
 import { isService } from './history/account.ts'
 import { type Address, fullAddress, isSameAddress, parseAddress, shortAddress } from './history/address.ts'
@@ -71,7 +71,9 @@ export class Lessons {
   }
 
   private constructor(labels: readonly Label[]) {
-    const ofTransactions = labels.flatMap(({ label, transaction }) => transaction.isBlock ? [] : { label, transaction: labelledTransaction(transaction) })
+    const ofTransactions = labels.flatMap(({ label, transaction }) =>
+      transaction.isBlock ? [] : { label, transaction: labelledTransaction(transaction) },
+    )
     for (const { label, transaction } of ofTransactions) {
       this.labelledDays.add(label, transaction)
       this.#countKind(transaction.detector, label === 'benign' ? 'dismissed' : 'confirmed')

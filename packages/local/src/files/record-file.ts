@@ -85,10 +85,16 @@ class RecordFile<Value> {
     return copy !== undefined && (this.definition.isSpareCurrent?.(copy, this.#homeOf(path)) ?? true) ? copy : undefined
   }
 
-  /** Writes a file again from its spare, if that stands in for it. */
+  /** Returns `ROLLOUT_LATER_FORMAT` if a later version of Windlass has written a file. */
+  laterFormatOf(path: string): CodedError | undefined {
+    const cause = this.inspect(path).damage?.cause
+    return cause instanceof CodedError ? cause : undefined
+  }
+
+  /** Writes a file again from its spare, if that stands in for it. A file of a later format stays. */
   restore(path: string): void {
     const spare = this.readSpare(path)
-    if (spare === undefined) return
+    if (spare === undefined || this.laterFormatOf(path)) return
     // The time of some records is that of an event, such as the end of a job.
     const { mtime } = statSync(this.sparePathOf(path))
     this.write(path, spare)
@@ -153,9 +159,10 @@ class RecordFile<Value> {
     const content = jsonIn(text)
     const { data: value, error } = this.definition.schema.safeParse(content)
     if (value !== undefined && (this.definition.matchesName?.(value, path) ?? true)) return { value }
+    const later = error && laterFormatError(this.definition, content, path)
     // The error of the parser would quote the file, which may hold secrets.
-    const { message, hint } = (error && laterFormatError(content, error, path)) ?? describeDamage(this.definition, path)
-    return { damage: new CodedError('LOCAL_STATE_UNREADABLE', message, { hint }) }
+    const { message, hint } = later ?? describeDamage(this.definition, path)
+    return { damage: new CodedError('LOCAL_STATE_UNREADABLE', message, { hint, cause: later }) }
   }
 }
 

@@ -1,3 +1,4 @@
+import { refuseLaterFiles } from './home/damaged-files.ts'
 import { join } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
 import type { RecordStore } from '@windlass/target/record-store'
@@ -28,6 +29,7 @@ export function createFileRecords(home: Home): RecordStore {
       writeFileAtomic(pathOf(name), JSON.stringify(value), { durable: true })
     },
     copyDamaged: (name) => copyDamagedFile(home, pathOf(name)),
+    refuseLaterFiles: () => refuseLaterFiles(home),
     async remove({ name, signal }) {
       signal.throwIfAborted()
       ensureHome(home)

@@ -1,6 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { isRecord } from '@windlass/interfaces/json-text'
-import type { z } from 'zod'
+import { z } from 'zod'
 
 /** Describes one kind of record that Windlass keeps for itself. */
 export interface RecordDefinition<Value = unknown> {
@@ -30,13 +30,17 @@ export function describeDamage({ loss, remedy }: RecordDefinition, place: string
 }
 
 /** Returns the error for a record that its schema has rejected, if a later version of Windlass has written it. */
-export function laterFormatError(content: unknown, { issues }: z.ZodError, place: string): CodedError | undefined {
-  const { format, version } = isRecord(content) ? content : {}
-  const isKnownBelow = (known: unknown) => typeof version === 'number' && Number(known) < version
-  const hasLaterVersion = issues.some(
-    (issue) => issue.code === 'invalid_value' && issue.path.join() === 'version' && issue.values.every(isKnownBelow),
-  )
-  if (typeof format !== 'number' && !hasLaterVersion) return undefined
+export function laterFormatError({ schema }: RecordDefinition, content: unknown, place: string): CodedError | undefined {
+  const stored = isRecord(content) ? content : {}
+  const issues = schema.safeParse(content).error?.issues ?? []
+  const isAboveKnown = (key: string) => {
+    const number = stored[key]
+    const isBelow = (known: unknown) => typeof number === 'number' && Number(known) < number
+    return issues.some((one) => one.code === 'invalid_value' && one.path.join() === key && one.values.every(isBelow))
+  }
+  const knowsFormat = schema instanceof z.ZodObject && 'format' in schema.shape
+  const hasLaterFormat = knowsFormat ? isAboveKnown('format') : typeof stored['format'] === 'number'
+  if (!hasLaterFormat && !isAboveKnown('version')) return undefined
   return new CodedError('ROLLOUT_LATER_FORMAT', `A later version of Windlass has written the record ${place}.`, {
     hint: 'Upgrade Windlass. Until then, `stop`, `down` and `logs` work.',
     details: { record: place },

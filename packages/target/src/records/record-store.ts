@@ -16,4 +16,6 @@ export interface RecordStore {
   remove(options: { readonly name: string; readonly signal: AbortSignal }): Promise<void>
   /** Keeps the bytes of a record that is about to be replaced. A store that cannot read damaged bytes omits this. */
   copyDamaged?(name: string): void
+  /** Throws `ROLLOUT_LATER_FORMAT` if a file that the target keeps beside these records has a later format. */
+  refuseLaterFiles?(): void
 }

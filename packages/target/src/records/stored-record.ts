@@ -30,10 +30,11 @@ interface UnreadableRecord {
 /** The records of each store that could not be read, by name. Remembering them spares each write a request. */
 const unreadable = new WeakMap<RecordStore, Map<string, UnreadableRecord>>()
 
-/** Throws `ROLLOUT_LATER_FORMAT` if a record that was read from this store has a later format. */
+/** Throws `ROLLOUT_LATER_FORMAT` if a record that was read from this store, or a file of its target, has a later format. */
 export function refuseLaterFormats(records: RecordStore): void {
   for (const { damage } of unreadable.get(records)?.values() ?? [])
     if (damage.code === 'ROLLOUT_LATER_FORMAT') throw damage
+  records.refuseLaterFiles?.()
 }
 
 /** Reads and writes one kind of record in the store of a target. */
@@ -68,7 +69,7 @@ class StoredRecord<Value> {
       const { isWrittenUnderLock = false } = this.definition
       const content = await records.read({ name, isWrittenUnderLock, signal })
       const { data: value, error } = this.definition.schema.optional().safeParse(content)
-      if (error) return remember(content, laterFormatError(content, error, name) ?? damageOf(error))
+      if (error) return remember(content, laterFormatError(this.definition, content, name) ?? damageOf(error))
       unreadable.get(records)?.delete(name)
       return { value }
     } catch (error) {

@@ -11,7 +11,9 @@ import { convertedOutflows } from './earlier-outflows.ts'
 export function currentSnapshot(snapshot: SnapshotContent, own: OwnAddresses, recipients: number): SnapshotContent {
   const addresses = own.listed.length
   const ofOwn =
-    addresses > 0 ? [...convertedOutflows(snapshot, { addresses, recipients }), ...convertedArrivals(snapshot, own)] : []
+    addresses > 0
+      ? [...convertedOutflows(snapshot, { addresses, recipients }), ...convertedArrivals(snapshot, own)]
+      : []
   return { ...snapshot, regions: [...snapshot.regions, stackChainOf(snapshot), ...ofOwn] }
 }
 

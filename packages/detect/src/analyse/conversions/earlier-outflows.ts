@@ -1,9 +1,9 @@
 import { ethereum } from '../../read/transactions/public-chains.ts'
 import { recordsIn, regionIn, type SnapshotContent } from '../../store/snapshot.ts'
 import { State } from '../../store/state.ts'
+import { daySeconds, dollars, Outflows } from '../habits/outflows.ts'
 import { type Address, addressZero } from '../history/address.ts'
 import { allOwnAddresses } from '../own-addresses.ts'
-import { daySeconds, dollars, Outflows } from '../habits/outflows.ts'
 
 /** The layouts of 0.5.0. A record begins with the four numbers of its key. */
 const payer = {

@@ -1,5 +1,5 @@
 import type { State } from '../../store/state.ts'
-import { type Address } from '../history/address.ts'
+import type { Address } from '../history/address.ts'
 import type { Payment } from '../history/movement.ts'
 import { firstField, groupByLast, RecordTable, seenAtField } from '../history/record-table.ts'
 import { allOwnAddresses } from '../own-addresses.ts'

@@ -1,5 +1,5 @@
-import type { LabelledTransaction } from '../conversions/labelled-transaction.ts'
 import type { Label } from '../../store/label.ts'
+import type { LabelledTransaction } from '../conversions/labelled-transaction.ts'
 import { daySeconds } from '../habits/outflows.ts'
 import { dayOf } from '../habits/waiting-days.ts'
 import { type Address, addressKey, parseAddress } from '../history/address.ts'

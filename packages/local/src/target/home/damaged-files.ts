@@ -17,12 +17,20 @@ function filesOf(home: Home) {
   return lasting.flatMap((file) => file.pathsIn(home).map((path) => ({ file, path })))
 }
 
+/** Throws `ROLLOUT_LATER_FORMAT` if a file of the home has a later format. */
+export function refuseLaterFiles(home: Home): void {
+  for (const { file, path } of filesOf(home)) {
+    const later = file.laterFormatOf(path)
+    if (later) throw later
+  }
+}
+
 /** Names the damaged files of a home, and those that were replaced lately. */
 export function damagedFileNotes(home: Home): readonly string[] {
   const damaged = filesOf(home).flatMap(({ file, path }) => {
     // Comparing with the spare is much quicker than parsing a large file.
     if (file.definition.spare && readFileIfPresent(path) === readFileIfPresent(file.sparePathOf(path))) return []
-    if (file.readSpare(path) !== undefined)
+    if (file.readSpare(path) !== undefined && !file.laterFormatOf(path))
       return `The record ${path} cannot be read. Its spare copy is used, and the next change restores it.`
     const { damage } = file.inspect(path)
     return damage ? `${damage.message} ${damage.hint}` : []

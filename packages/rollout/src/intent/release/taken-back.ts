@@ -1,5 +1,5 @@
-import { firstListed } from '@windlass/interfaces/wording'
 import { hiddenValues } from '@windlass/interfaces/container-settings'
+import { firstListed } from '@windlass/interfaces/wording'
 import { componentsAsStored } from '@windlass/stack/stored-stack'
 import { comparableDescription } from '@windlass/stack/without-folders'
 import type { RecordStore } from '@windlass/target/record-store'
