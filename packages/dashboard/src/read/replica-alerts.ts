@@ -29,8 +29,7 @@ const alertSchema = z.object({
 })
 const alertsSchema = z.object({ total: z.number(), anomalies: z.array(alertSchema) })
 const labelsSchema = z.object({
-  /** Earlier versions (up to format 2) have no total, and list all labels whatever the limit. */
-  total: z.number().optional(),
+  total: z.number(),
   // A transaction may have a label although it has raised no alert.
   labels: z.array(labelSchema.extend({ hash: z.string(), transaction: alertSchema.optional().catch(undefined) })),
 })
@@ -65,7 +64,7 @@ export async function readReplicaAlerts(get: Get, last: ReplicaAlerts | undefine
   return {
     listed: [...recent.anomalies, ...serious.anomalies],
     more: recent.total - recent.anomalies.length,
-    labels: isKnown ? last.labels : total === undefined ? newest : await readLabels(get, total),
+    labels: isKnown ? last.labels : await readLabels(get, total),
     labelsVersion,
   }
 }

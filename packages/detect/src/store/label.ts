@@ -22,8 +22,8 @@ export type Label = z.output<typeof labelSchema>
 
 /** One page of labels, latest last, each with what was learned from it. */
 export const labelsSchema = z.object({
-  /** Number of labels on all pages; absent in answers of earlier versions (up to format 2). */
-  total: z.int().optional(),
+  /** Number of labels on all pages. */
+  total: z.int(),
   labels: z.array(labelSchema.extend({ lesson: z.string().optional() })),
 })
 

@@ -96,7 +96,7 @@ export function newestStatus(facts: Pick<ChainFacts, 'nodes'>): AnyNodeStatus | 
   return answeringNodes(facts).toSorted((a, b) => b.status.height - a.status.height)[0]?.status
 }
 
-/** Returns the details of the highest node that has any. Only Windlass's own node does, after 0.4.0. */
+/** Returns the details of the highest node that has any. Only Windlass's own node does. */
 export function newestDetails(facts: ChainFacts): NodeDetails | undefined {
   return newestStatus({ ...facts, nodes: answeringNodes(facts).filter(({ status }) => status.details) })?.details
 }

@@ -84,7 +84,7 @@ export const watchReportSchema = z.object({
   figures: z.array(z.object({ kind: z.enum(figureKinds), name: z.string(), values: z.array(z.number().nullable()) })),
   /** Titles of the problems that are not over. */
   open: z.array(z.string()),
-  /** A watcher that does not run, or is of an earlier version (up to format 5), lists none. */
+  /** A watcher that does not run lists none. */
   alarms: z.array(alarmSchema).optional(),
   /** Notes on what the watcher cannot see, and the receivers that do not take its messages. */
   notes: z.array(z.string()),

@@ -88,8 +88,8 @@ export const chainCauses = {
   ),
   'transaction-omitted': row(
     { severity: 'degraded', notify: 'if-lasting', runbook: 'chain-pool-stuck', topic: 'separate' },
-    'The nodes that produce blocks run 0.4.0 or earlier and never received it, or their pools are full.',
-    task('Update the nodes that produce blocks, or send the transaction to one of them.'),
+    'The nodes that produce blocks never received it, or their pools are full.',
+    task('Send the transaction to one of the nodes that produce blocks.'),
     run('Look for errors of these nodes.', 'logs', workload),
   ),
   'blocks-missed': row(

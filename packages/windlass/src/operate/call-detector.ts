@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
-import { CodedError, isCodedError } from '@windlass/errors/coded-error'
+import { CodedError } from '@windlass/errors/coded-error'
 import { systemClock } from '@windlass/facts/clock'
 import { callReplica, jsonBody } from '@windlass/facts/replica-call'
 import type { CallRequest } from '@windlass/interfaces/caller'
@@ -142,17 +142,6 @@ export async function authorizationOf(
     throw new CodedError('WINDLASS_USAGE', `The key file ${keyFile} cannot be read.`, {
       hint: 'Pass a file that contains an API key of the detector.',
       cause,
-    })
-  }
-}
-
-/** A detector of an earlier version refuses the fields and routes that it does not know. */
-export function explainOlder(unknown: string): (error: unknown) => never {
-  return (error) => {
-    if (!isCodedError(error) || !/Unrecognized key|There is no route/.test(error.message)) throw error
-    throw new CodedError(error.code, `The running detector is of an earlier version, which does not know ${unknown}.`, {
-      hint: 'Restart it with this version: `windlass down`, then `windlass up`; on a cluster, deploy its new image. Its labels are kept.',
-      cause: error,
     })
   }
 }

@@ -62,11 +62,8 @@ export async function testReceivers(
 export async function openAlarms(target: OpenedTarget, signal: AbortSignal): Promise<readonly Alarm[]> {
   const component = await watcherOf(target, signal)
   const request = { method: 'GET', path: `${watcherPaths.report}?hours=1` } as const
-  const { alarms } = await ask({ target, component, request, schema: watchReportSchema, signal })
-  if (alarms !== undefined) return alarms
-  throw new CodedError('WINDLASS_WATCHER_SILENT', `${component} runs Windlass 0.1.0, which takes no acknowledgement.`, {
-    hint: target.place ? 'Deploy with --update-images.' : `Run \`windlass restart ${component}\` first.`,
-  })
+  const schema = watchReportSchema.required({ alarms: true })
+  return (await ask({ target, component, request, schema, signal })).alarms
 }
 
 /** Returns the acknowledged alarm; `undefined` if it has ended meanwhile. */

@@ -65,7 +65,6 @@ export function detectorAlerts(watching: Watching, source: AlertSource): Watcher
         intervalStartMs = clock.nowMs()
         budget = new MessageBudget()
       } else if (clock.nowMs() < restsUntilMs) return
-      // Older detectors ignore `order`, but their total shows a new alert too.
       const newest = JSON.stringify(await readPage(watching, { ...source, query: 'order=newest&limit=1' }, signal))
       if (newest === lastNewest && !isNewInterval) return
       const startedMs = clock.nowMs()

@@ -54,7 +54,7 @@ async function forecasts({ stack, current, chains }: Parameters<StackRule['riskO
     const head = facts && newestStatus(facts)?.height
     const pace = facts && newestDetails(facts)?.pace
     const hasAllMiners = outsidePeersOf(chain).length === 0 && !stack.elsewhere?.[component]?.length
-    // A young chain, or one whose nodes run 0.4.0, has no measured rate.
+    // A young chain has no measured rate.
     const rate = pace?.hashesPerSecond ?? (hasAllMiners ? hashRateLimitOf(chain) : 0)
     if (head === undefined || rate === 0) continue
     for (const height of heights) {

@@ -3,7 +3,7 @@ import { importedSchema, type PastCase } from '@windlass/detect/label-schemas'
 import { readPastCases } from '@windlass/detect/past-cases'
 import { type CommandContext, type CommandResult, done } from '../../command.ts'
 import { type FileFlags, fileOptionsOf } from '../../load/column-flags.ts'
-import { type DetectorFlags, explainOlder, withDetector } from '../../operate/call-detector.ts'
+import { type DetectorFlags, withDetector } from '../../operate/call-detector.ts'
 import { changingLabels } from './change-labels.ts'
 
 interface ImportFlags extends DetectorFlags, FileFlags {
@@ -27,9 +27,7 @@ export function importLabels(options: ImportFlags, context: CommandContext): Pro
       signal: context.interruption.drain,
     })
     const request = { method: 'POST', path: '/api/v1/labels/import', body: { cases, note, author } } as const
-    const counts = await changingLabels(ask)({ ...request, answer: importedSchema }).catch(
-      explainOlder('how to import labels'),
-    )
+    const counts = await changingLabels(ask)({ ...request, answer: importedSchema })
     return done({ ...counts, notes }, [
       ...notes.map((text) => `note: ${text}`),
       `labels: ${counts.added} added, ${counts.replaced} replaced, ${counts.unchanged} unchanged`,

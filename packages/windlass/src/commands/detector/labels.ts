@@ -1,7 +1,7 @@
 import { labelSchema, labelsSchema, suggestionsSchema } from '@windlass/detect/label-schemas'
 import { mayFail } from '@windlass/errors/may-fail'
 import { type CommandContext, type CommandResult, done } from '../../command.ts'
-import { type DetectorFlags, explainOlder, withDetector } from '../../operate/call-detector.ts'
+import { type DetectorFlags, withDetector } from '../../operate/call-detector.ts'
 import { tableLines } from '../../reporters/text-layout.ts'
 import { changingLabels } from './change-labels.ts'
 
@@ -12,7 +12,7 @@ const dayMs = 24 * 60 * 60 * 1000
 /** Lists the labels that people gave to transactions, and what the detector learned from each. */
 export function listLabels(flags: DetectorFlags, context: CommandContext): Promise<CommandResult> {
   return withDetector(flags, context, async (ask) => {
-    let { labels, total = 0 } = await ask({ method: 'GET', path, answer: labelsSchema })
+    let { labels, total } = await ask({ method: 'GET', path, answer: labelsSchema })
     for (let skip = labels.length; skip < total; skip += pageSize) {
       const earlier = await ask({ method: 'GET', path: `${path}?limit=${pageSize}&skip=${skip}`, answer: labelsSchema })
       labels = [...earlier.labels, ...labels]
@@ -48,9 +48,7 @@ export function addLabel(
   return withDetector(flags, context, async (ask) => {
     const expiresAtMs = expires && Math.round(Date.now() + expires * dayMs)
     const body = { hash, label, note, author, expiresAtMs }
-    const added = await changingLabels(ask)({ method: 'POST', path, body, answer: labelSchema }).catch(
-      explainOlder('--author or --expires'),
-    )
+    const added = await changingLabels(ask)({ method: 'POST', path, body, answer: labelSchema })
     // The label is stored, whether or not its effect can be read.
     const latest = await ask({ method: 'GET', path: `${path}?limit=10`, answer: labelsSchema }).catch(mayFail())
     const lesson = latest?.labels.find((one) => one.hash === added.hash)?.lesson
@@ -65,7 +63,7 @@ export function removeLabel(
 ): Promise<CommandResult> {
   return withDetector(flags, context, async (ask) => {
     const request = { method: 'DELETE', path: `${path}/${encodeURIComponent(hash)}`, answer: labelSchema } as const
-    const data = await changingLabels(ask)(request).catch(explainOlder('how to remove labels'))
+    const data = await changingLabels(ask)(request)
     return done(data, [`${hash} has no label any more`])
   })
 }

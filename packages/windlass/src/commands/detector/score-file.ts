@@ -3,7 +3,7 @@ import { modelFileSchema } from '@windlass/detect/model-schemas'
 import { type ScoredFile, scoreFile as score } from '@windlass/detect/score-file'
 import { type CommandContext, type CommandResult, exitCode } from '../../command.ts'
 import { type FileFlags, fileOptionsOf } from '../../load/column-flags.ts'
-import { type DetectorFlags, explainOlder, withDetector } from '../../operate/call-detector.ts'
+import { type DetectorFlags, withDetector } from '../../operate/call-detector.ts'
 
 interface ScoreFlags extends DetectorFlags, FileFlags {
   readonly export: string
@@ -23,7 +23,7 @@ export async function scoreFile(flags: ScoreFlags, context: CommandContext): Pro
   } as const
   const path = `/api/v1/models/${encodeURIComponent(flags.model ?? 'active')}/file`
   const model = await withDetector(flags, context, (ask) =>
-    ask({ method: 'GET', path, answer: modelFileSchema }).catch(explainOlder('`models score`')),
+    ask({ method: 'GET', path, answer: modelFileSchema }),
   )
   const historyPath = flags.history === undefined ? undefined : resolve(context.directory, flags.history)
   const scored = await score({ input, historyPath, model, signal: context.interruption.drain })

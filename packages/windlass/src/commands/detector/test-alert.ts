@@ -5,13 +5,7 @@ import type { TestOutcomes } from '@windlass/interfaces/watcher-report'
 import { sightOfMonitor } from '@windlass/rollout/status'
 import { type CommandContext, type CommandResult, exitCode } from '../../command.ts'
 import { openRunningTarget, stackOfRunning } from '../../load/running-release.ts'
-import {
-  callDetector,
-  type DetectorFlags,
-  detectorAuthorization,
-  detectorOf,
-  explainOlder,
-} from '../../operate/call-detector.ts'
+import { callDetector, type DetectorFlags, detectorAuthorization, detectorOf } from '../../operate/call-detector.ts'
 import { testReceivers } from '../../operate/call-watcher.ts'
 
 /** The detector waits for the answers of its webhooks. */
@@ -36,7 +30,7 @@ export async function testAlert(
     'content-type': 'application/json',
   }
   const request = { method: 'POST', path: testAlertPath, headers, body: JSON.stringify({ monitor, severity }) } as const
-  const answer = await callDetector({ target, component, signal, request, callMs }).catch(explainOlder('test alerts'))
+  const answer = await callDetector({ target, component, signal, request, callMs })
   const { alert, receivers: webhooks } = testAlertSchema.parse(answer)
   const ofWatcher = await testReceivers(target, signal, { component, hash: alert.hash }).catch(watcherFailure)
   const receivers = [...webhooks, ...ofWatcher]
