@@ -1,3 +1,4 @@
+import { unrecordedVerdict } from '@windlass/rollout/unrecorded-verdict'
 import { runbookCommand } from '@windlass/rollout/advice'
 import { describePlan, type PlanDescription } from '@windlass/rollout/describe-plan'
 import { fieldDifference, shortenedChange, withoutDigests } from '@windlass/rollout/field-difference'
@@ -5,7 +6,7 @@ import { isHalfway, readRelease, releaseSummary } from '@windlass/rollout/histor
 import { measurementLines } from '@windlass/rollout/measurement'
 import type { Release } from '@windlass/rollout/release'
 import { type ReleaseDetails, readReleaseDetails, wholeTimeMs } from '@windlass/rollout/release-details'
-import { migratedVerdict, readVerdicts, type Verdicts } from '@windlass/rollout/verdicts'
+import { readVerdicts, type Verdicts } from '@windlass/rollout/verdicts'
 import { withoutContentHash } from '@windlass/target/resource-id'
 import type { Target } from '@windlass/target/target'
 import { z } from 'zod'
@@ -19,7 +20,7 @@ const shownFields = 40
 /** Returns the timeline, the latest first. A deploy that made several releases has one row. */
 export function releaseRows(
   releases: readonly Release[],
-  verdictOf: Verdicts = migratedVerdict,
+  verdictOf: Verdicts = unrecordedVerdict,
   detailsOf: (release: Release) => ReleaseDetails = () => ({}),
 ): readonly ReleaseRow[] {
   return releases

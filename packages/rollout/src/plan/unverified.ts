@@ -19,44 +19,15 @@ export function withCommandWords(text: string, windlass: (command: string) => st
   return text.replaceAll(/`windlass ([^`]+)`/g, (_, command: string) => `\`${windlass(command)}\``)
 }
 
-const linePattern = /^not verified: (.*); run `([^`]+)`$/
+export const unverifiedPattern = /^not verified: (.*); run `([^`]+)`$/
 
 /**
  * Replaces the list of what is not verified in the paragraph of a release or an action. The list is stored there because older
  * commands and watchers refuse a release with unknown fields.
  */
 export function withUnverified(paragraph: string | undefined, unverified: readonly Unverified[]): string | undefined {
-  const others = paragraph?.split('\n').filter((line) => !linePattern.test(line)) ?? []
+  const others = paragraph?.split('\n').filter((line) => !unverifiedPattern.test(line)) ?? []
   return [...others, ...new Set(unverified.map(unverifiedLine))].join('\n').trim() || undefined
-}
-
-/** These words show the kind of a check in a paragraph, and in a verdict that 0.3.0 or earlier has stored without one. */
-const formerWords: readonly (readonly [UnverifiedKind, RegExp])[] = [
-  ['first-start', /^a first deploy does not wait/],
-  ['unread-settings', / has changed since the start of /],
-  ['no-backups', / cannot be backed up: /],
-  ['stopped-replica', /^\S+ is stopped, and (has not run the change|signs nothing)$/],
-  ['unchecked-key', /^Windlass could not check whether a key of /],
-]
-
-/** Reads the list that {@link withUnverified} has stored. */
-export function unverifiedIn(paragraph: string | undefined): readonly Unverified[] {
-  return (paragraph?.split('\n') ?? []).flatMap((line) => {
-    const [, what, command] = linePattern.exec(line) ?? []
-    if (what === undefined || command === undefined) return []
-    return migratedCheck({ what, command, kind: 'unknown' })
-  })
-}
-
-/** Adds the fields that earlier versions (up to format 7) held only in the words of a check. */
-export function migratedCheck(check: Unverified): Unverified {
-  const { what, pods, replica } = check
-  const [formerKind = check.kind] = formerWords.find(([, words]) => words.test(what)) ?? []
-  const kind = check.kind === 'unknown' ? formerKind : check.kind
-  if (kind === 'unread-settings')
-    return { ...check, kind, pods: pods ?? what.split(' since the start of ')[1]?.split(', ') }
-  if (kind === 'stopped-replica') return { ...check, kind, replica: replica ?? what.split(' ')[0] }
-  return { ...check, kind }
 }
 
 const harmlessRemarks: Partial<Record<UnverifiedKind, string>> = {

@@ -1,3 +1,4 @@
+import { migrationsIn } from './conversions/release-facts.ts'
 import { mayFail } from '@windlass/errors/may-fail'
 import type { Rendered } from '@windlass/target/resource'
 import { lateMigrationsOf } from '../plan/data/may-migrate.ts'
@@ -7,7 +8,6 @@ import type { TargetAccess } from '../store/target-context.ts'
 import { withNeeded } from './component-state.ts'
 import { type BrokenRequest, isAbout, type Migration, readKnownFacts, writeKnownFacts } from './known-facts.ts'
 import type { Release } from './release.ts'
-import { migrationsIn } from './released-sentences.ts'
 
 /** A migration, with the number of its release. */
 export type PastMigration = Migration & { readonly release: number }

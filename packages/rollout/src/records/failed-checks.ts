@@ -1,7 +1,8 @@
+import { failedChecksIn } from './conversions/release-facts.ts'
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { FailedCheck } from './known-facts.ts'
 import type { Release } from './release.ts'
-import { failedChecksIn, withFailedCheckLines } from './released-sentences.ts'
+import { withFailedCheckLines } from './released-sentences.ts'
 import type { Verdict } from './verdict-schema.ts'
 
 /* A release that fails a check and is not undone keeps the status `deployed`, because it runs. Its failed checks mark it as broken. */

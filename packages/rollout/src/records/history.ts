@@ -1,3 +1,4 @@
+import { unrecordedVerdict } from './conversions/unrecorded-verdict.ts'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { omitEmpty } from '@windlass/interfaces/omit-empty'
@@ -18,7 +19,6 @@ import {
 } from './release.ts'
 import { releaseChanges } from './release-changes.ts'
 import type { ReleaseDetails } from './release-details.ts'
-import { migratedVerdict } from './verdicts.ts'
 
 /** A release with one of these statuses leaves nothing unfinished, and its record no longer changes. */
 const settledStatuses: readonly ReleaseStatus[] = ['deployed', 'removed', 'rolled-back']
@@ -355,7 +355,7 @@ export interface ReleaseSummary extends ReleaseDetails {
 export function releaseSummary(
   release: Release,
   releases: readonly Release[],
-  verdict = migratedVerdict(release),
+  verdict = unrecordedVerdict(release),
 ): ReleaseSummary {
   const { number, by, createdAtMs, finishedAtMs } = release
   const changes = releaseChanges(release, releases)

@@ -1,11 +1,12 @@
+import { unrecordedVerdict } from './conversions/unrecorded-verdict.ts'
+import { migratedCheck } from './conversions/open-checks.ts'
 import { digestOf } from '@windlass/target/canonical-json'
 import { defineRecord, type StoredRecords } from '@windlass/target/stored-record'
 import { z } from 'zod'
-import { migratedCheck, unverifiedIn } from '../plan/unverified.ts'
 import type { Action } from './action-history.ts'
 import { withStandingFailure } from './failed-checks.ts'
 import type { Release } from './release.ts'
-import { failed, type Verdict, verdictSchema, verified, withUnverifiedChecks } from './verdict-schema.ts'
+import { type Verdict, verdictSchema } from './verdict-schema.ts'
 
 /* Verdicts have a record of their own, because older commands and watchers refuse a release with unknown fields. */
 
@@ -42,17 +43,11 @@ async function readRecord(stored: StoredRecords) {
   return (await record.read(stored))?.verdicts ?? []
 }
 
-/** Marks a stored release as recovered, so it must not be reworded. */
-export const recoveredParagraph =
-  'There was no record of the running release, so this one was created from the running state. A failed release is rolled back to it.'
-
 export async function readVerdicts(stored: StoredRecords): Promise<Verdicts> {
   const byDigest = new Map((await readRecord(stored)).map(({ digest, verdict }) => [digest, verdict]))
   return (entry) => {
     const verdict = byDigest.get(fingerprintOf(entry))
-    // A release that was recovered from the running state has passed no check.
-    const isRecovered = entry.status === 'deployed' && entry.paragraph === recoveredParagraph
-    if (verdict === undefined) return isRecovered ? { ...verified, outcome: 'not-verified' } : migratedVerdict(entry)
+    if (verdict === undefined) return unrecordedVerdict(entry)
     return withStandingFailure({ ...verdict, unverified: verdict.unverified.map(migratedCheck) }, entry)
   }
 }
@@ -64,26 +59,4 @@ export async function writeVerdict(stored: StoredRecords, entry: HistoryEntry, v
     (other) => other.of !== of || (other.number !== number && Math.abs(number - other.number) <= keptOfEachKind),
   )
   await record.write(stored, { version: 1, verdicts: [...kept, { of, number, digest: fingerprintOf(entry), verdict }] })
-}
-
-/** Up to format 5, only the status and the paragraph of an entry held its verdict. */
-export function migratedVerdict({ status, paragraph }: HistoryEntry): Verdict | undefined {
-  const unverifiedChecks = unverifiedIn(paragraph)
-  switch (status) {
-    case 'running':
-      return undefined
-    case 'deployed':
-    case 'removed':
-    case 'done':
-      return withStandingFailure(withUnverifiedChecks(verified, unverifiedChecks), { paragraph })
-    case 'applied':
-      return withUnverifiedChecks({ ...verified, outcome: 'not-verified' }, unverifiedChecks)
-    case 'interrupted':
-      return withUnverifiedChecks({ ...verified, outcome: 'not-verified', left: 'partial' }, unverifiedChecks)
-    case 'rolled-back':
-      return withUnverifiedChecks({ ...failed, left: 'rolled-back' }, unverifiedChecks)
-    case 'failed':
-    case 'rollback-failed':
-      return withUnverifiedChecks({ ...failed, left: 'partial' }, unverifiedChecks)
-  }
 }

@@ -1,3 +1,4 @@
+import { unrecordedVerdict } from '../records/conversions/unrecorded-verdict.ts'
 import { mayFail } from '@windlass/errors/may-fail'
 import type { ObservedChain } from '@windlass/facts/ask-chains'
 import { answeringNodes } from '@windlass/facts/chain-facts'
@@ -11,7 +12,7 @@ import { readActions } from '../records/action-history.ts'
 import { brokenOffRelease, expectedRelease, latestRelease } from '../records/history.ts'
 import type { Release } from '../records/release.ts'
 import type { Verdict } from '../records/verdict-schema.ts'
-import { migratedVerdict, readVerdicts } from '../records/verdicts.ts'
+import { readVerdicts } from '../records/verdicts.ts'
 import { commandOf } from '../store/command.ts'
 import type { TargetContext } from '../store/target-context.ts'
 import { openChecksIn } from './open-checks/shown-checks.ts'
@@ -53,7 +54,7 @@ export async function overviewOf(context: TargetContext & Pick<SnapshotOptions, 
   const newest = releases.at(-1)
   const { findings, problems } = status
   const verdictOf =
-    release && (await readVerdicts({ records: target.records, signal }).catch(mayFail({ fallback: migratedVerdict })))
+    release && (await readVerdicts({ records: target.records, signal }).catch(mayFail({ fallback: unrecordedVerdict })))
   const stored = release && verdictOf?.(release)
   const mayHaveRecovered = release && stored?.whyKept !== undefined && seen.unverified
   const current = mayHaveRecovered ? withOpenChecks(stored, release, seen.unverified) : stored

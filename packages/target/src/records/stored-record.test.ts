@@ -49,6 +49,16 @@ test.each([{ version: 0 }, { version: '2' }, null])('%j is only damage', async (
   expect(() => refuseLaterFormats(stored.records)).not.toThrow()
 })
 
+test.each([
+  [{ format: 5, size: 1 }, 'ROLLOUT_LATER_FORMAT'],
+  [{ format: 4, size: 'x' }, 'ROLLOUT_RECORD_INVALID'],
+  [{ format: 3, size: 1 }, 'ROLLOUT_RECORD_INVALID'],
+])('%j in a record of format 4 is %s', async (content, code) => {
+  const schema = z.object({ format: z.literal(4), size: z.int() })
+  const sizes = defineRecord({ name: 'sizes', schema, onDamage: 'ignore', loss: 'The sizes are gone.' })
+  expect((await sizes.inspect(storeWith({ sizes: content }))).damage?.code).toBe(code)
+})
+
 test('a record that refuses damage throws its remedy, but may be missing', async () => {
   await expect(roles.read(storeWith({ roles: {} }))).rejects.toMatchObject({
     code: 'ROLLOUT_RECORD_INVALID',

@@ -1,3 +1,4 @@
+import { unrecordedVerdict } from '@windlass/rollout/unrecorded-verdict'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { mayFail } from '@windlass/errors/may-fail'
 import { componentNames } from '@windlass/rollout/component-state'
@@ -7,7 +8,7 @@ import type { Release } from '@windlass/rollout/release'
 import type { WantedRelease } from '@windlass/rollout/release-context'
 import { type RollbackChoice, skippedReleases } from '@windlass/rollout/rollback-destination'
 import { type RollbackState, rollbackState } from '@windlass/rollout/rollback-state'
-import { migratedVerdict, readVerdicts } from '@windlass/rollout/verdicts'
+import { readVerdicts } from '@windlass/rollout/verdicts'
 import { parseStack } from '@windlass/stack/stack'
 import { refuseUnknownComponents, withComponents } from '@windlass/stack/with-components'
 import { refuseLaterFormats } from '@windlass/target/stored-record'
@@ -27,7 +28,7 @@ export async function readRollbackChoice(flags: ChoiceFlags, target: OpenedTarge
   const { component: only, keepSecrets: keepsSecrets, emergency: isEmergency } = flags
   const stored = { records: target.records, signal }
   const { releases, damaged } = await readHistory(stored)
-  const verdictOf = await readVerdicts(stored).catch(mayFail({ fallback: migratedVerdict }))
+  const verdictOf = await readVerdicts(stored).catch(mayFail({ fallback: unrecordedVerdict }))
   refuseLaterFormats(target.records)
   // Only in a cluster can other tools scale a service or edit a Secret.
   const observation = target.storedValues || keepsSecrets ? await target.observe({ isQuick: true, signal }) : undefined

@@ -16,7 +16,7 @@ import {
 } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
 import { rollbackTarget } from '../../records/rollback-destination.ts'
-import { recoveredParagraph } from '../../records/verdicts.ts'
+import { recoveredParagraph } from '../../records/released-sentences.ts'
 import { observedState, servingRevisions } from './observed-state.ts'
 import type { Fallback } from './release-context.ts'
 

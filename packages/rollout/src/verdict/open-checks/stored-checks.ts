@@ -1,3 +1,4 @@
+import { unrecordedVerdict } from '../../records/conversions/unrecorded-verdict.ts'
 import { mayFail } from '@windlass/errors/may-fail'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { canonicalJson } from '@windlass/target/canonical-json'
@@ -6,7 +7,7 @@ import { withHarmsOf, withoutHarm } from '../../records/harm.ts'
 import { expectedRelease, readUsableReleases } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
 import { type Verdict, verified, withUnverifiedChecks } from '../../records/verdict-schema.ts'
-import { migratedVerdict, readVerdicts, writeVerdict } from '../../records/verdicts.ts'
+import { readVerdicts, writeVerdict } from '../../records/verdicts.ts'
 import type { TargetAccess } from '../../store/target-context.ts'
 import { checkTable } from './check-table.ts'
 
@@ -23,7 +24,7 @@ export async function readStoredChecks(
 ): Promise<readonly Unverified[]> {
   if (release === undefined) return []
   const verdictOf = await readVerdicts({ records: target.records, signal }).catch(
-    mayFail({ fallback: migratedVerdict }),
+    mayFail({ fallback: unrecordedVerdict }),
   )
   return (verdictOf(release)?.unverified ?? [])
     .filter((check) => !isRemark(check))
