@@ -1,3 +1,4 @@
+import { durationText as exactDurationText } from '@windlass/interfaces/duration-text'
 import { firstListed, listed } from '@windlass/interfaces/wording'
 
 const secondMs = 1_000
@@ -8,10 +9,7 @@ const dayMs = 24 * hourMs
 /** `0.4 s`, `12 s`, `3 min 12 s`, `5 h 3 min`, `2 d 4 h` */
 export function durationText(ms: number): string {
   if (ms < 10 * secondMs) return `${(Math.floor(ms / 100) / 10).toFixed(1)} s`
-  if (ms < minuteMs) return `${Math.floor(ms / secondMs)} s`
-  if (ms < hourMs) return `${Math.floor(ms / minuteMs)} min ${Math.floor((ms % minuteMs) / secondMs)} s`
-  if (ms < dayMs) return `${Math.floor(ms / hourMs)} h ${Math.floor((ms % hourMs) / minuteMs)} min`
-  return `${Math.floor(ms / dayMs)} d ${Math.floor((ms % dayMs) / hourMs)} h`
+  return ms < minuteMs ? `${Math.floor(ms / secondMs)} s` : exactDurationText(ms)
 }
 
 /** In one unit: `12 s`, `5 min`, `3 h`, `2 d` */

@@ -37,7 +37,8 @@ export function releaseChanges(release: Release, releases: readonly Release[]): 
   const names = new Set([...operations.keys(), ...described])
   const changes = [...names].map((name) => {
     const settings = before && now ? { from: before.get(name), to: now.get(name) } : undefined
-    return { name, text: shortList(componentChanges(settings, operations.get(name) ?? [])) }
+    const distinct = new Set(componentChanges(settings, operations.get(name) ?? []))
+    return { name, text: firstListed([...distinct], shownChanges) }
   })
   return [...Map.groupBy(changes, ({ text }) => text)]
     .filter(([text]) => text !== '')
@@ -175,8 +176,4 @@ function operationsInWords(operations: readonly Operation[]): readonly string[] 
   if (done.every(({ kind }) => kind === 'replace-replica')) return ['restarted']
   if (done.every(isCreation)) return ['created']
   return done.map(({ resource }) => (isProcessSet(resource) ? 'updated' : objectName(withoutContentHash(resource))))
-}
-
-function shortList(changes: readonly string[]): string {
-  return firstListed([...new Set(changes)], shownChanges)
 }

@@ -1,3 +1,4 @@
+import { counted } from '@windlass/interfaces/wording'
 import { detectorMetrics } from '@windlass/detect/schemas/detector-metrics'
 import { callReplica, callRpc } from '@windlass/facts/replica-call'
 import type { Canary, Rendered } from '@windlass/target/resource'
@@ -69,7 +70,7 @@ export function harmWatch(watch: Watch): () => Promise<string | undefined> {
       0,
     )
     if (raised > 0)
-      return `${detector} has raised ${raised} critical alert${raised > 1 ? 's' : ''} since the release began`
+      return `${detector} has raised ${counted(raised, 'critical alert')} since the release began`
     const known = step ?? { after: baseline.height, height: baseline.height, calls: {} }
     const height = Math.max(known.height, await headOf(watch))
     const calls = await countCalls(watch, known.calls, { after: known.height, height })
