@@ -1,4 +1,3 @@
-import { unrecordedVerdict } from '@windlass/rollout/unrecorded-verdict'
 import { runbookCommand } from '@windlass/rollout/advice'
 import { describePlan, type PlanDescription } from '@windlass/rollout/describe-plan'
 import { fieldDifference, shortenedChange, withoutDigests } from '@windlass/rollout/field-difference'
@@ -6,6 +5,7 @@ import { isHalfway, readRelease, releaseSummary } from '@windlass/rollout/histor
 import { measurementLines } from '@windlass/rollout/measurement'
 import type { Release } from '@windlass/rollout/release'
 import { type ReleaseDetails, readReleaseDetails, wholeTimeMs } from '@windlass/rollout/release-details'
+import { unrecordedVerdict } from '@windlass/rollout/unrecorded-verdict'
 import { readVerdicts, type Verdicts } from '@windlass/rollout/verdicts'
 import { withoutContentHash } from '@windlass/target/resource-id'
 import type { Target } from '@windlass/target/target'

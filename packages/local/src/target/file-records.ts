@@ -1,4 +1,3 @@
-import { refuseLaterFiles } from './home/damaged-files.ts'
 import { join } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
 import type { RecordStore } from '@windlass/target/record-store'
@@ -10,6 +9,7 @@ import { readDocument } from '../files/json-document.ts'
 import { copyDamagedFile } from '../files/record-file.ts'
 import { pruneImageTags } from '../images/image-tags.ts'
 import { pruneHiddenValues } from '../state/hidden-values.ts'
+import { refuseLaterFiles } from './home/damaged-files.ts'
 
 /** Stores records as files; a write is on disk when it returns. */
 export function createFileRecords(home: Home): RecordStore {

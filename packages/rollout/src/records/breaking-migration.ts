@@ -1,4 +1,3 @@
-import { migrationsIn } from './conversions/release-facts.ts'
 import { mayFail } from '@windlass/errors/may-fail'
 import type { Rendered } from '@windlass/target/resource'
 import { lateMigrationsOf } from '../plan/data/may-migrate.ts'
@@ -6,6 +5,7 @@ import { withoutPort } from '../routes/test-request.ts'
 import { isRestoredFromBefore, readBreaks } from '../store/data-breaks.ts'
 import type { TargetAccess } from '../store/target-context.ts'
 import { withNeeded } from './component-state.ts'
+import { migrationsIn } from './conversions/release-facts.ts'
 import { type BrokenRequest, isAbout, type Migration, readKnownFacts, writeKnownFacts } from './known-facts.ts'
 import type { Release } from './release.ts'
 

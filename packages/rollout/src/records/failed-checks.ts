@@ -1,5 +1,5 @@
-import { failedChecksIn } from './conversions/release-facts.ts'
 import type { Unverified } from '@windlass/facts/gate-state'
+import { failedChecksIn } from './conversions/release-facts.ts'
 import type { FailedCheck } from './known-facts.ts'
 import type { Release } from './release.ts'
 import { withFailedCheckLines } from './released-sentences.ts'

@@ -1,9 +1,9 @@
-import { unrecordedVerdict } from './conversions/unrecorded-verdict.ts'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import type { Observation } from '@windlass/target/observation'
 import type { RecordStore } from '@windlass/target/record-store'
+import { unrecordedVerdict } from './conversions/unrecorded-verdict.ts'
 import { isBroken } from './failed-checks.ts'
 import { isAbout, type KnownFacts, readKnownFacts, writeKnownFacts } from './known-facts.ts'
 import {

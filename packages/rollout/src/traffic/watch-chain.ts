@@ -1,6 +1,6 @@
-import { counted } from '@windlass/interfaces/wording'
 import { detectorMetrics } from '@windlass/detect/schemas/detector-metrics'
 import { callReplica, callRpc } from '@windlass/facts/replica-call'
+import { counted } from '@windlass/interfaces/wording'
 import type { Canary, Rendered } from '@windlass/target/resource'
 import { defineRecord } from '@windlass/target/stored-record'
 import { z } from 'zod'
@@ -69,8 +69,7 @@ export function harmWatch(watch: Watch): () => Promise<string | undefined> {
       (sum, [name, now]) => sum + since(now, alerts[name]),
       0,
     )
-    if (raised > 0)
-      return `${detector} has raised ${counted(raised, 'critical alert')} since the release began`
+    if (raised > 0) return `${detector} has raised ${counted(raised, 'critical alert')} since the release began`
     const known = step ?? { after: baseline.height, height: baseline.height, calls: {} }
     const height = Math.max(known.height, await headOf(watch))
     const calls = await countCalls(watch, known.calls, { after: known.height, height })

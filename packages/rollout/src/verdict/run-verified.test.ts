@@ -1,4 +1,3 @@
-import { unverifiedIn } from '../records/conversions/open-checks.ts'
 import { type ObservedReplica, withCondition } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import { describe, expect, test } from 'vitest'
@@ -8,6 +7,7 @@ import { type Simulation, simulate } from '../../testing/simulation.ts'
 import type { DeployResult } from '../intent/release/release-context.ts'
 import { verifyRelease } from '../intent/release/verify-release.ts'
 import type { Action } from '../records/action-history.ts'
+import { unverifiedIn } from '../records/conversions/open-checks.ts'
 import { readVerdicts } from '../records/verdicts.ts'
 import type { RolloutEvent } from '../run/rollout-event.ts'
 

@@ -30,7 +30,11 @@ export function describeDamage({ loss, remedy }: RecordDefinition, place: string
 }
 
 /** Returns the error for a record that its schema has rejected, if a later version of Windlass has written it. */
-export function laterFormatError({ schema }: RecordDefinition, content: unknown, place: string): CodedError | undefined {
+export function laterFormatError(
+  { schema }: RecordDefinition,
+  content: unknown,
+  place: string,
+): CodedError | undefined {
   const stored = isRecord(content) ? content : {}
   const issues = schema.safeParse(content).error?.issues ?? []
   const isAboveKnown = (key: string) => {

@@ -1,7 +1,7 @@
-import { unverifiedIn } from '../../records/conversions/open-checks.ts'
 import { testSeed } from '@windlass/interfaces/testing/generated-inputs'
 import { expect, test } from 'vitest'
 import { flaws, SimulatedValidators, type Version } from '../../../testing/simulated-validators.ts'
+import { unverifiedIn } from '../../records/conversions/open-checks.ts'
 
 const seeds = Number(process.env['SIMULATION_SEEDS'] ?? 200)
 const firstSeed = Number(process.env['SIMULATION_FIRST_SEED'] ?? (testSeed() - 1) * seeds + 1)

@@ -15,8 +15,8 @@ import {
   unfinishedReleases,
 } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
-import { rollbackTarget } from '../../records/rollback-destination.ts'
 import { recoveredParagraph } from '../../records/released-sentences.ts'
+import { rollbackTarget } from '../../records/rollback-destination.ts'
 import { observedState, servingRevisions } from './observed-state.ts'
 import type { Fallback } from './release-context.ts'
 

@@ -1,11 +1,15 @@
+import type { Action } from '../action-history.ts'
 import { withStandingFailure } from '../failed-checks.ts'
+import type { Release } from '../release.ts'
 import { recoveredParagraph } from '../released-sentences.ts'
 import { failed, type Verdict, verified, withUnverifiedChecks } from '../verdict-schema.ts'
-import type { HistoryEntry } from '../verdicts.ts'
 import { unverifiedIn } from './open-checks.ts'
 
 /** Derives the verdict of an entry from its status and its paragraph: up to format 5 there was no record, and that may be lost. */
-export function unrecordedVerdict({ status, paragraph }: HistoryEntry): Verdict | undefined {
+export function unrecordedVerdict({
+  status,
+  paragraph,
+}: Pick<Release | Action, 'status' | 'paragraph'>): Verdict | undefined {
   // A release that was recovered from the running state has passed no check.
   if (status === 'deployed' && paragraph === recoveredParagraph) return { ...verified, outcome: 'not-verified' }
   const unverifiedChecks = unverifiedIn(paragraph)

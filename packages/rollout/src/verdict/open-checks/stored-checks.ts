@@ -1,7 +1,7 @@
-import { unrecordedVerdict } from '../../records/conversions/unrecorded-verdict.ts'
 import { mayFail } from '@windlass/errors/may-fail'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { canonicalJson } from '@windlass/target/canonical-json'
+import { unrecordedVerdict } from '../../records/conversions/unrecorded-verdict.ts'
 import { clientFailuresOf } from '../../records/failed-checks.ts'
 import { withHarmsOf, withoutHarm } from '../../records/harm.ts'
 import { expectedRelease, readUsableReleases } from '../../records/history.ts'

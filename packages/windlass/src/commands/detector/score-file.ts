@@ -22,9 +22,7 @@ export async function scoreFile(flags: ScoreFlags, context: CommandContext): Pro
     ...fileOptionsOf(flags),
   } as const
   const path = `/api/v1/models/${encodeURIComponent(flags.model ?? 'active')}/file`
-  const model = await withDetector(flags, context, (ask) =>
-    ask({ method: 'GET', path, answer: modelFileSchema }),
-  )
+  const model = await withDetector(flags, context, (ask) => ask({ method: 'GET', path, answer: modelFileSchema }))
   const historyPath = flags.history === undefined ? undefined : resolve(context.directory, flags.history)
   const scored = await score({ input, historyPath, model, signal: context.interruption.drain })
   return { exitCode: scored.isComplete ? exitCode.done : exitCode.failed, data: scored, lines: scoredLines(scored) }
