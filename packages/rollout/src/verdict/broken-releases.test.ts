@@ -28,9 +28,8 @@ test('a kept release fails with its way out, and so do its retry and a correctio
   const next = [{ command: { name: 'rollback', arguments: ['1'] } }]
   const serving = expect.arrayContaining([{ component: 'api', replicas: 2 }])
   const verdict = { outcome: 'failed', cause: { what: expect.stringContaining('answers 500') }, serving, next }
-  const kept = await deploy(2)
-  expect(kept).toMatchObject({ state: 'deployed', verdict: { ...verdict, whyKept: expect.any(String) } })
-  expect(kept).not.toHaveProperty('verdict.left')
+  const kept = { ...verdict, left: undefined, whyKept: expect.any(String) }
+  expect(await deploy(2)).toMatchObject({ state: 'deployed', verdict: kept })
   expect(await deploy(2)).toMatchObject({ state: 'unchanged', verdict })
   expect(await deploy(3)).toMatchObject({ state: 'deployed', verdict })
   expect(await deploy(4)).toMatchObject(ends('verified'))

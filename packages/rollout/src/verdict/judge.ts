@@ -81,7 +81,7 @@ export function judge(trace: Trace, effects: Aftereffects, after: Observation | 
   const what = sentence(kept.map(({ failure }) => failure.detail).join('; '))
   const kind = kept.every((one) => one.fault.kind === 'client-errors') ? 'client-errors' : 'gate-failed'
   const cause = { kind, component: kept[0].failure.component, what }
-  return { ...seen, outcome: 'failed', cause, whyKept: reason }
+  return { ...seen, outcome: 'failed', left: effects.left, cause, whyKept: reason }
 }
 
 /** Whether any operation other than a gate has started, so that the target may have been modified. */
