@@ -179,7 +179,7 @@ export const causes = {
   ),
   'rows-skipped': row(
     { severity: 'healthy', notify: 'never', runbook: null, whileHealthy: 'note', topic: 'separate' },
-    'A value contains the separator but has no quotes, or the file was cut off.',
+    'A value is invalid, a quote is missing, or the file was cut off.',
     task('Correct the row, or export the file again.'),
     run('Let the detector read the file again.', 'restart', workload),
   ),

@@ -26,7 +26,7 @@ export interface BlockFilesOptions extends Omit<ExportOptions, 'onDamagedRow'> {
   readonly name: string
   /** Whether a note for each table says which column was read as what. */
   readonly reportsColumns?: boolean | undefined
-  /** Whether rows with too many or too few cells are skipped and named in the state, instead of ending the reading. */
+  /** Whether damaged rows are skipped and named in the state, instead of ending the reading. */
   readonly skipsDamagedRows?: boolean
   readonly events?: Pick<SourceEvents, 'onSkippedFiles'>
 }

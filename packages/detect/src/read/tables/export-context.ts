@@ -25,6 +25,8 @@ const maxCachedLayouts = 100
 const coinAlias = /^(native|coin|0x0{40}|0xe{40})$/i
 const notToken = /^(ETH|ETHER|ETHEREUM|G?WEI|USD|EUR|GBP|CHF|JPY)$/i
 const addressOrTicker = /^(0x[0-9a-fA-F]{40}|[a-z\d]{0,4}[A-Z]{2,}[A-Za-z\d.]{0,4})$/
+const quotingHint =
+  'Put quotes around a value that contains the separator, as in "400,000.50", and double a quote within them. If the file was cut off, export it again.'
 
 interface Asset {
   /** Address zero stands for the coin. */
@@ -47,7 +49,7 @@ export interface ExportOptions {
   readonly assets?: readonly Asset[] | undefined
   /** Receives each assumption and omission once. `isIncomplete` is true if transfers were left out. */
   readonly onNote?: ((text: string, isIncomplete: boolean) => void) | undefined
-  /** If present, a row with too many or too few cells is skipped, not refused. The callback gets a sentence about it. */
+  /** If present, a damaged row is skipped, not refused. The callback gets a sentence about it. */
   readonly onDamagedRow?: ((text: string) => void) | undefined
 }
 
@@ -111,13 +113,10 @@ export class ExportContext {
   }
 
   /** Reports a damaged row that its reader leaves out. @throws CodedError `DETECT_BLOCK_INVALID` unless such rows may be skipped. */
-  rejectRow(origin: string, problem: string): void {
+  rejectRow(origin: string, problem: string, hint = quotingHint): void {
     const { onDamagedRow } = this.#options
     if (onDamagedRow === undefined)
-      throw new CodedError('DETECT_BLOCK_INVALID', `${origin} ${problem}`, {
-        hint: 'Put quotes around a value that contains the separator, as in "400,000.50". If the file was cut off, export it again.',
-        details: { origin },
-      })
+      throw new CodedError('DETECT_BLOCK_INVALID', `${origin} ${problem}`, { hint, details: { origin } })
     const text = `damaged rows were skipped; the first is ${origin}, which ${problem}`
     this.note(text, { topic: 'damaged rows', isIncomplete: true })
     onDamagedRow(text)

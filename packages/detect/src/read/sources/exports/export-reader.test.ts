@@ -430,6 +430,40 @@ describe('the cells of a row', () => {
     expect((await table(...rows)).transactions).toHaveLength(2)
   })
 
+  const damages = [
+    ['an amount with a comma', '400,000.50,rent', 'has 8 cells'],
+    ['a letter in an amount', '4O0,rent', 'is not a valid transfer'],
+    ['an open quote', '400,"rent', 'has a quote'],
+    ['a quote within a value', '400,a 5" disk', 'has a quote'],
+    ['such a quote in a row of many chunks', `400,é"${'é'.repeat(200_000)}`, 'has a quote'],
+  ]
+
+  test.each(damages)('are refused with their line for %s', async (_, end, problem) => {
+    await expect(table(row(2, end), row(3, '5,'), row(4, '5,"a, b"'))).rejects.toThrow(`0.csv, line 3 ${problem}`)
+  })
+
+  test.each(damages)('cost a running detector only their row for %s', async (_, end, problem) => {
+    const rows = [
+      row(1, '5,café'),
+      '',
+      row(2, end),
+      row(3, '5,'),
+      row(4, '5,"a,\nb"'),
+      row(5, end),
+      row(6, '5,'),
+      row(7, end),
+    ]
+    for (const lineEnd of ['\n', '\r\n']) {
+      await using directory = await temporaryDirectory()
+      await writeFile(join(directory.path, '0.csv'), [header, ...rows].join(lineEnd))
+      const source = new BlockFiles({ path: directory.path, name: 'export', skipsDamagedRows: true })
+      const blocks = await Array.fromAsync(source.blocks({ signal: new AbortController().signal }))
+      const hashes = blocks.flatMap(({ block }) => block.transactions.map(({ hash }) => hash))
+      expect(hashes).toEqual(['1', '3', '4', '6'].map(hashOf))
+      expect(source.state).toMatchObject({ phase: 'done', damage: expect.stringContaining(`line 4, which ${problem}`) })
+    }
+  })
+
   test('need not fill the columns that have no name', async () => {
     expect((await read([`${header},,\n${row(1, '5,')}`])).transactions).toHaveLength(1)
   })

@@ -109,7 +109,8 @@ export class ExportReader {
       const report = new TableReport()
       let reason: string | undefined = 'empty'
       for await (const record of styles.settled(this.#records(file))) {
-        const cells = context.cellsOf(fieldsIn(clearContentOf(record, styles)))
+        const cells = clearCellsOf(record, styles, context)
+        if (cells === undefined) continue
         const entity = entityOf(cells, context)
         if (reason !== undefined) reason = entity === 'other' ? 'it has no transactions, transfers or logs' : undefined
         report.add(cells, entity)
@@ -128,35 +129,38 @@ export class ExportReader {
     context.seenTables.transactions ||= entity === 'transaction'
     if (entity === 'receipt') context.seenTables.receiptsWithStatus ||= hasStatus(cells, entity)
     else context.hasStatus ||= hasStatus(cells, entity)
-    let isSkippable = false
+    let isOfThisChain = false
     try {
       context.observe(cells)
-      // An invalid log must not keep the transactions from being analysed.
-      isSkippable = entity === 'log'
+      isOfThisChain = true
       return parseRow(cells, entity, { file, origin, mayHaveDecimalComma, context })
     } catch (error) {
       if (!(error instanceof RowProblem)) throw error
-      if (!isSkippable) throw invalidRow(origin, entity, error)
-      if (!this.#hasInvalidLog) onSkipped({ file: origin, reason: `the first invalid log: ${error.message}` })
-      this.#hasInvalidLog = true
+      const [problem, hint] = [`is not a valid ${entity}: ${error.message}`, hintOf(error)]
+      // Another chain is a mistake in the settings, and no damage.
+      if (!isOfThisChain)
+        throw new CodedError('DETECT_BLOCK_INVALID', `${origin} ${problem}`, { hint, details: { origin } })
+      // An invalid log must not keep a scan from analysing the transactions.
+      if (entity !== 'log') context.rejectRow(origin, problem, hint)
+      else if (!this.#hasInvalidLog) onSkipped({ file: origin, reason: `the first invalid log: ${error.message}` })
+      this.#hasInvalidLog ||= entity === 'log'
       return undefined
     }
   }
 }
 
-function clearContentOf(record: FileRecord, styles: ColumnStyles): unknown {
+function clearCellsOf(record: FileRecord, styles: ColumnStyles, context: ExportContext): Cells | undefined {
   try {
-    return styles.read(record)
+    return context.cellsOf(fieldsIn(styles.read(record)))
   } catch (error) {
-    throw error instanceof RowProblem ? invalidRow(record.origin, 'row', error) : error
+    if (!(error instanceof RowProblem)) throw error
+    context.rejectRow(record.origin, `is not a valid row: ${error.message}`, hintOf(error))
+    return undefined
   }
 }
 
-function invalidRow(origin: string, entity: Entity | 'row', { message, hint }: RowProblem): CodedError {
-  return new CodedError('DETECT_BLOCK_INVALID', `${origin} is not a valid ${entity}: ${message}`, {
-    hint: hint.includes('--column') ? hint : `${hint} ${mappingHint}`,
-    details: { origin },
-  })
+function hintOf({ hint }: RowProblem): string {
+  return hint.includes('--column') ? hint : `${hint} ${mappingHint}`
 }
 
 /** Yields the records of a file without their envelopes, and the items of lists separately. */

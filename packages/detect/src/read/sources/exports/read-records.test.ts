@@ -5,6 +5,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { temporaryDirectory } from '../../../../testing/temporary-directory.ts'
 import { mebibyte } from '../../files/file-record.ts'
+import { ExportContext } from '../../tables/export-context.ts'
 import { JsonRecords } from './json-records.ts'
 import { readRecords } from './read-records.ts'
 
@@ -70,6 +71,17 @@ test.each([
   const path = join(directory.path, 'export.gz')
   await writeFile(path, inflating(start, filler, 2_048))
   await expect(Array.fromAsync(readRecords(path))).rejects.toThrow(message)
+})
+
+test('an open quote costs only its row, also before more text than a row may have', async () => {
+  await using directory = await temporaryDirectory()
+  const path = join(directory.path, 'export.csv')
+  await writeFile(path, `hash,from\n1,"2\n${`3,${'4'.repeat(2 ** 20)}\n`.repeat(18)}`)
+  const damage: string[] = []
+  const context = new ExportContext({ onDamagedRow: (text) => damage.push(text) })
+  const origins = await Array.fromAsync(readRecords(path, { context }), ({ origin }) => origin)
+  expect([origins.length, origins.at(-1)]).toEqual([18, `${path}, line 20`])
+  expect(damage).toEqual([expect.stringContaining('line 2, which has a quote')])
 })
 
 test('a truncated download is an error', async () => {

@@ -22,7 +22,7 @@ interface RecordOptions {
  * or tabs. The content determines the format, because JSON Lines are often named `.json`.
  *
  * @throws Error if the file has another format, CodedError `DETECT_BLOCKS_UNREADABLE` if it exceeds a limit,
- *   `DETECT_BLOCK_INVALID` for a row with too many or too few cells.
+ *   `DETECT_BLOCK_INVALID` for a row with too many or too few cells, or a stray quote.
  */
 export async function* readRecords(
   path: string,

@@ -1,4 +1,5 @@
 import { finished } from 'node:stream'
+import { isCodedError } from '@windlass/errors/coded-error'
 import { parse } from 'csv-parse'
 import { type FileRecord, limitExceeded, mebibyte } from '../../files/file-record.ts'
 import { isMissingValue } from '../../tables/columns.ts'
@@ -41,17 +42,24 @@ export async function* readTable(chunks: AsyncIterable<string>, options: TableOp
   let header: readonly string[] | undefined
   let titleRows = 0
   let usualCells: number | undefined
-  for await (const { cells, line } of parseRows(chunks, path, delimiter)) {
+  for await (const row of parseRows(chunks, path, delimiter)) {
+    const origin = `${path}, line ${row.line}`
+    if ('error' in row) {
+      if (header === undefined) throw row.error
+      context.rejectRow(origin, 'has a quote that is misplaced or never closed')
+      continue
+    }
+    const { cells } = row
     if (header === undefined) {
       if (cells.length < maxHeaderLength && isHeader(cells)) header = cells
       else if (++titleRows >= maxRowsBeforeHeader) break
       continue
     }
-    const record = { json: objectOf(header, cells), origin: `${path}, line ${line}`, mayHaveDecimalComma }
+    const record = { json: objectOf(header, cells), origin, mayHaveDecimalComma }
     const fits = fitsHeader(cells, header, mayHaveDecimalComma ? undefined : usualCells)
     if (fits) usualCells = Math.max(usualCells ?? 0, cells.length)
     if (fits || isAnnotation(context.cellsOf(record.json))) yield record
-    else context.rejectRow(record.origin, `has ${cells.length} cells, but the header has ${header.length}`)
+    else context.rejectRow(origin, `has ${cells.length} cells, but the header has ${header.length}`)
   }
   if (header === undefined) throw new SyntaxError('its first rows have no header with known column names')
 }
@@ -71,15 +79,41 @@ function fitsHeader(cells: readonly string[], header: readonly string[], usualCe
   return cells.slice(header.length).every((cell) => cell === '')
 }
 
-interface ParsedRow {
-  readonly cells: readonly string[]
-  readonly line: number
+/** A row has an error in place of its cells if one of its quotes is misplaced or never closed. */
+type ParsedRow = { readonly line: number } & ({ readonly cells: readonly string[] } | { readonly error: unknown })
+
+/** An open quote swallows the rows after it. So after an error, a new parser begins behind the line that has the quote. */
+async function* parseRows(chunks: AsyncIterable<string>, path: string, delimiter: string): AsyncGenerator<ParsedRow> {
+  let parser = createRowParser(path, delimiter, 0)
+  async function* feed(chunk: string | undefined): AsyncGenerator<ParsedRow> {
+    for (let error = await parser.write(chunk); ; ) {
+      yield* parser.rows.splice(0)
+      if (!error) return
+      const { text, firstLine } = parser.unparsed()
+      const quote = text.indexOf('"')
+      const lineEnd = /\r\n?|\n/g
+      lineEnd.lastIndex = quote
+      const restStart = lineEnd.test(text) ? lineEnd.lastIndex : undefined
+      if (quote < 0 || (restStart === undefined && isCodedError(error))) throw error
+      const line = firstLine + text.slice(0, quote).split(lineEnd).length - 1
+      // The end of the line, or the second half of its \r\n, may be in the next chunk.
+      if (chunk !== undefined && (restStart ?? text.length) === text.length) return
+      yield { line, error }
+      parser = createRowParser(path, delimiter, line)
+      error = await parser.write(text.slice(restStart ?? text.length))
+      if (chunk === undefined) error ??= await parser.write(undefined)
+    }
+  }
+  for await (const chunk of chunks) yield* feed(chunk)
+  yield* feed(undefined)
 }
 
-async function* parseRows(chunks: AsyncIterable<string>, path: string, delimiter: string): AsyncGenerator<ParsedRow> {
+/** Parses the text that follows the first `skippedLines` of a file, and keeps what is not yet part of a row. */
+function createRowParser(path: string, delimiter: string, skippedLines: number) {
   const rows: ParsedRow[] = []
-  let lastLine = 0
-  let pendingLength = 0
+  const pending: Buffer[] = []
+  let [droppedBytes, parsedBytes, writtenBytes, parsedLines] = [0, 0, 0, 0]
+  let failure: unknown
   const parser = parse({
     delimiter,
     record_delimiter: ['\r\n', '\n', '\r'],
@@ -87,29 +121,40 @@ async function* parseRows(chunks: AsyncIterable<string>, path: string, delimiter
     skip_empty_lines: true,
     skip_records_with_empty_values: true,
     trim: true,
-    on_record(cells, { lines }) {
-      rows.push({ cells, line: lines })
-      lastLine = lines
-      pendingLength = 0
+    on_record(cells, { lines, bytes }) {
+      rows.push({ cells, line: skippedLines + lines })
+      parsedLines = lines
+      parsedBytes = bytes
       return null
     },
   })
   const outcome = new Promise((resolve) => finished(parser.resume(), resolve))
-  for await (const chunk of chunks) {
-    pendingLength += chunk.length
-    const error = await new Promise((resolve) => parser.write(chunk, resolve))
-    yield* rows.splice(0)
-    if (error) throw error
-    if (pendingLength > maxRowMebibytes * mebibyte || parser.info.lines - lastLine > maxRowLines)
-      throw limitExceeded(
-        `${path}, line ${lastLine + 1}`,
-        `${maxRowMebibytes} MiB or a million lines for one row of a table`,
-      )
+  const firstLine = () => skippedLines + parsedLines + 1
+  return {
+    rows,
+    /** Parses a chunk, or the end of the text. Returns the first error that the parser has had. */
+    async write(chunk: string | undefined): Promise<unknown> {
+      if (chunk === undefined) {
+        if (!failure) parser.end()
+        return failure ?? outcome
+      }
+      const bytes = Buffer.from(chunk)
+      pending.push(bytes)
+      writtenBytes += bytes.length
+      failure ??= await new Promise((resolve) => parser.write(bytes, resolve))
+      while (pending[0] && droppedBytes + pending[0].length <= parsedBytes) droppedBytes += pending.shift()?.length ?? 0
+      if (writtenBytes - parsedBytes > maxRowMebibytes * mebibyte || parser.info.lines - parsedLines > maxRowLines)
+        failure = limitExceeded(
+          `${path}, line ${firstLine()}`,
+          `${maxRowMebibytes} MiB or a million lines for one row of a table`,
+        )
+      return failure
+    },
+    unparsed: () => ({
+      text: Buffer.concat(pending).toString('utf8', parsedBytes - droppedBytes),
+      firstLine: firstLine(),
+    }),
   }
-  parser.end()
-  const error = await outcome
-  if (error) throw error
-  yield* rows
 }
 
 /** Converts a row to an object, with `null` for missing values. */
