@@ -1,3 +1,6 @@
+import { execFileSync } from 'node:child_process'
+import { readdirSync, renameSync, rmSync, symlinkSync, unlinkSync } from 'node:fs'
+import { join } from 'node:path'
 import { bytesToHex } from 'viem'
 import { expect, test } from 'vitest'
 import { cliqueGenesis, cliqueSigners } from '../../packages/chain/testing/clique-chain.ts'
@@ -86,23 +89,63 @@ test.concurrent('a lone signer whose ledger lacks its log starts only with the c
   await place.done(['deploy', '--accept-new-data'])
 })
 
-test.concurrent('a development chain halts when its ledger is deleted, and a deploy counts its blocks', async ({
-  expect,
-}) => {
-  await using place = await Place.make()
+async function startDevelopmentChain(place: Place): Promise<void> {
   const { p2p, rpc, metrics } = place.ports
   const consensus = { blockTimeSeconds: 1, initialDifficultyHexDigits: 2, developmentAccounts: 1 }
   const node = { kind: 'chain', replicas: 1, observeBlocks: 1, ports: { p2p, rpc, ws: rpc + 1, metrics }, consensus }
   place.write('windlass.yaml', JSON.stringify({ name: 'member', components: { node } }))
   await place.done(up)
-  deleteFiles(place, 'ledger')
+}
+
+test.concurrent.for([
+  { deleted: 'ledger', stop: 'down --yes', start: up, says: 'kept, except the deleted ledger of node-0' },
+  { deleted: 'ledger/*.log', stop: 'stop node --yes --accept-quorum-loss', start: ['start', 'node'], says: 'stopped' },
+  { deleted: '.', stop: 'down --yes', start: up, says: 'kept, except the deleted ledger of node-0' },
+])('$stop loses no block of a running node without $deleted', async ({ deleted, stop, start, says }, { expect }) => {
+  await using place = await Place.make()
+  await startDevelopmentChain(place)
+  const head = await place.node(0).getBlock()
+  deleteFiles(place, deleted)
+  const { stdout, stderr } = await place.done(stop.split(' '))
+  expect(stdout).toContain(says)
+  const [, steps = ''] = /To bring that back: (.+)/.exec(stderr) ?? expect.fail(stderr)
+  for (const [program = '', ...words] of steps.split(' && ').map((step) => step.split(' ')))
+    if (program === 'windlass') await place.done(words)
+    else execFileSync(program, words)
+  await place.done(start)
+  expect((await place.node(0).getBlock({ blockNumber: head.number })).hash).toBe(head.hash)
+})
+
+test.concurrent('a node that cannot save its deleted ledger is ended only with consent', async ({ expect }) => {
+  await using place = await Place.make()
+  await startDevelopmentChain(place)
+  // Nothing can be created below a broken link.
+  const data = join(place.home, 'data')
+  renameSync(data, `${data}-old`)
+  symlinkSync('unmounted', data)
+  rmSync(`${data}-old`, { recursive: true })
   const health = async () => (await place.run(['health'])).stdout
-  await expect.poll(health, patiently).toMatch(/unhealthy.*its ledger in \S+ has vanished/s)
+  await expect.poll(health, patiently).toContain('it cannot save its chain')
+  unlinkSync(data)
+  const refused = await place.run(['restart', 'node', '--accept-quorum-loss'])
+  expect(refused.stderr).toMatch(/it has not saved its chain.*Pass --yes/s)
   const [, rescue = ''] = /`windlass (node backup [^`]+)`/.exec(await health()) ?? []
   await place.done(rescue.split(' '))
+  await place.done(['down', '--yes'])
+  expect(readdirSync(data), 'the last attempt').toContainEqual(expect.stringMatching(/^node-0\.rescued-.*snapshot$/))
+})
+
+test.concurrent('a development chain halts when its ledger is deleted, and a deploy counts its blocks', async ({
+  expect,
+}) => {
+  await using place = await Place.make()
+  await startDevelopmentChain(place)
+  deleteFiles(place, 'ledger')
+  const health = async () => (await place.run(['health'])).stdout
+  await expect.poll(health, patiently).toMatch(/unhealthy.*its ledger in \S+ has vanished.*has saved its chain/s)
   await place.done(['stop', 'node', '--yes', '--accept-quorum-loss'])
   await place.run(['start', 'node'])
-  expect(await health()).toContain('`windlass deploy` starts it empty')
+  expect(await health()).toMatch(/windlass node restore .*`windlass deploy` starts it without that/)
   expect(await outcomeOf(place, ['deploy', '--observe', '1'])).toEqual([
     0,
     expect.stringMatching(/not verified: node-0 has lost \d+ confirmed block/),

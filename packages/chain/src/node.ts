@@ -14,6 +14,7 @@ import { bytesToHex } from './crypto/bytes-to-hex.ts'
 import type { HeadChange, ImportObserver, Ledger } from './ledger/ledger.ts'
 import type { Network } from './network/network.ts'
 import { startNetwork } from './network/start-network.ts'
+import { createChainRescue } from './node/chain-rescue.ts'
 import {
   countHeadChange,
   countImport,
@@ -91,6 +92,7 @@ export async function startNode(options: {
   }
   const signsAlone = config.signerKeyFile !== undefined && config.mining.enabled && config.bootstrapPeers.length === 0
   const ledger = opened.use(await openNodeLedger({ ...config, clock, observer, signsAlone }))
+  const rescue = opened.use(createChainRescue(ledger, config, logger))
   signal.throwIfAborted()
   for (const warning of ledger.genesisWarnings) logger.warn(warning)
   if (ledger.rewind !== undefined) logger.warn({ rewind: ledger.rewind }, 'removed blocks at startup')
@@ -184,7 +186,7 @@ export async function startNode(options: {
     const signing = { signer: mining.signer, targetGasLimit: config.targetGasLimit }
     return { ...basics, details: { ...production, ...signing, ...history, omitted: pool.mostOmitted(), otherChains } }
   }
-  opened.use(health.watch({ ledger, network, listeners: rpc.checks, awaited }))
+  opened.use(health.watch({ ledger, network, listeners: rpc.checks, awaited, rescue }))
   const urls = { rpc: rpc.http.url, webSocket: rpc.webSocket.url, metrics: metricsAddress.url }
   logger.info({ ...urls, height: Number(ledger.head.header.number) }, 'started')
 

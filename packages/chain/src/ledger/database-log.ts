@@ -24,7 +24,7 @@ export async function followDatabaseLog(directory: string): Promise<DatabaseLog>
     if (log !== undefined) return undefined
     const message = `its ledger in ${directory} has vanished, wholly or in part, so it accepts no more blocks`
     return new CodedError('CHAIN_DATA_VANISHED', message, {
-      hint: 'Do not stop the node yet. `windlass health` names a command that may still save the chain from its open files.',
+      hint: 'The node saves its chain from the files that it has open. `windlass health` says where.',
       details: { directory },
     })
   }

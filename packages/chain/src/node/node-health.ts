@@ -5,6 +5,7 @@ import type { Ledger, Refusal } from '../ledger/ledger.ts'
 import type { Agreement } from '../network/agreement.ts'
 import { clockProblem } from '../network/clock-watch.ts'
 import type { Network } from '../network/network.ts'
+import type { ChainRescue } from './chain-rescue.ts'
 import type { ProgramSettings } from './program-settings.ts'
 
 /** Total difficulty of this node's chain and of the best chain of its peers. */
@@ -144,6 +145,7 @@ const graceBlocks = 3
 const minGraceMs = 5_000
 
 interface WatchedParts {
+  readonly rescue: ChainRescue
   readonly ledger: Ledger
   readonly network: Network
   /** Returns the checks of the JSON-RPC ports. */
@@ -161,7 +163,7 @@ export function lastRefusalOf({ ledger, network }: Pick<WatchedParts, 'ledger' |
 /** Creates the health checks of a node. */
 export function createNodeHealth(config: ProgramSettings, clock: () => number) {
   let writeFailure: unknown
-  let loss: Error | undefined
+  let loss: string | undefined
   let hadPeers = false
   let watched: (WatchedParts & { readonly progress: ProgressWatch; readonly sinceMs: number }) | undefined
 
@@ -190,7 +192,7 @@ export function createNodeHealth(config: ProgramSettings, clock: () => number) {
       watched = { ...parts, progress: createProgressWatch(graceMs, clock), sinceMs: performance.now() }
       sample()
       const findLoss = async () => {
-        loss = await parts.ledger.loss()
+        loss = await parts.rescue.check()
       }
       const timer = setInterval(() => {
         sample()
@@ -217,8 +219,7 @@ export function createNodeHealth(config: ProgramSettings, clock: () => number) {
         clockAheadMs: network.clockAheadMs,
         lastRefusal: lastRefusalOf(watched),
       })
-      const rescue = `stopping it deletes the last copy, so first run \`windlass node backup --from http://127.0.0.1:${config.metricsPort} --to backups\``
-      const stored = loss ? [check('ledger', false, `${loss.message}; ${rescue}`)] : live()
+      const stored = loss ? [check('ledger', false, loss)] : live()
       return [...stored, ...watched.listeners(), ...history(watched.awaited.height), ...checks]
     },
   }

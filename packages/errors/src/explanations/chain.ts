@@ -40,9 +40,9 @@ export const chainErrors = {
     'database; the node fetches the rest from its peers.',
   ],
   CHAIN_DATA_VANISHED: [
-    'The files of the ledger were deleted under a running node. It accepts no more blocks, and is not ready. Before you',
-    'stop it, `windlass node backup` may still save the chain from the files that it has open. Otherwise restore a',
-    'backup, or let `windlass resync` fetch the chain from its peers.',
+    'The files of the ledger were deleted under a running node. It accepts no more blocks, and is not ready. It saves',
+    'its chain from the files that it has open, for `windlass node restore`. If that fails, restore a backup, or let',
+    '`windlass resync` fetch the chain from its peers.',
   ],
   CHAIN_FILE_MALFORMED: [
     'A chain file must contain consecutive RLP-encoded blocks, as `geth export` writes them; if its name ends in',

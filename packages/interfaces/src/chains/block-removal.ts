@@ -30,6 +30,16 @@ export function vanishedHeadText(head: ChainHead): string {
   return JSON.stringify({ version: 1, ...head })
 }
 
+/**
+ * The name of the snapshot that a node saves when its ledger is deleted, in its data directory. If that is gone too, the name
+ * follows its path and a dot. It ends in `.part` until the snapshot is complete.
+ */
+export function rescueName(nowMs: number, height: bigint): string {
+  return `rescued-${nowMs.toString(36)}-to-${height}.snapshot`
+}
+
+export const rescueNamePattern = /^rescued-[0-9a-z]+-to-\d+\.snapshot(\.part)?$/
+
 /** Routes on the metrics port that answer with a {@link Handover}. They take a POST from loopback with the header for details. */
 export const handoverPaths = {
   /** Waits briefly for a peer to have the head. */

@@ -1,5 +1,5 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
 import {
   awaitedHeightFile,
@@ -8,12 +8,13 @@ import {
   genesisHashFile,
   ledgerDirectory,
   reportedHeadFile,
+  rescueNamePattern,
   vanishedHeadFile,
   vanishedHeadText,
 } from '@windlass/interfaces/block-removal'
 import { jsonIn } from '@windlass/interfaces/json-text'
 import { listFiles } from '../files/atomic-file.ts'
-import { ifReadable } from '../files/file-facts.ts'
+import { entriesOf, ifReadable } from '../files/file-facts.ts'
 
 /** Reads the head of Windlass's own node from its data directory; `undefined` for other data, and for a chain without blocks. */
 export function chainHeadIn(dataDirectory: string): ChainHead | undefined {
@@ -53,6 +54,15 @@ export function hasOlderBlocks(dataDirectory: string): boolean {
 
 function ledgerFiles(dataDirectory: string): readonly string[] {
   return ifReadable(() => listFiles(join(dataDirectory, ledgerDirectory))) ?? []
+}
+
+/** Lists the snapshots that a node has saved of deleted ledgers, in its data directory and beside it. */
+export function rescueFilesOf(dataDirectory: string): readonly string[] {
+  const named = (directory: string, prefix: string) =>
+    entriesOf(directory)
+      .filter(({ name }) => name.startsWith(prefix) && rescueNamePattern.test(name.slice(prefix.length)))
+      .map(({ name }) => join(directory, name))
+  return [...named(dataDirectory, ''), ...named(dirname(dataDirectory), `${basename(dataDirectory)}.`)]
 }
 
 /** Makes the node that starts in this directory produce no block until a peer has supplied a chain as high as `head`. */

@@ -1,14 +1,15 @@
 import { existsSync, opendirSync, realpathSync, statSync } from 'node:fs'
-import { dirname } from 'node:path'
+import { dirname, join } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
-import { type ChainHead, chainHeadSchema } from '@windlass/interfaces/block-removal'
+import { type ChainHead, chainHeadSchema, ledgerDirectory } from '@windlass/interfaces/block-removal'
+import { shellWord } from '@windlass/interfaces/shell-quoted'
 import { z } from 'zod'
-import { ifReadable, upFrom } from '../files/file-facts.ts'
+import { fileAt, ifReadable, upFrom } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
 import { firstVersionSchema } from '../files/json-document.ts'
 import { defineFile } from '../files/record-file.ts'
 import { askRuntimeLater, containerRuntimeSchema } from '../processes/container-runtime.ts'
-import { awaitVanishedHead, highestHeadIn, lacksChain } from './chain-head.ts'
+import { awaitVanishedHead, highestHeadIn, lacksChain, rescueFilesOf } from './chain-head.ts'
 
 /*
  * Where each replica had data when it last ran. Programs and engines create a missing directory or volume without a word, so
@@ -81,6 +82,29 @@ export async function findLostData(home: Home, replica: string): Promise<string[
 /** The head that Windlass's own node had in a directory that has vanished, or whose ledger has. */
 export function vanishedHeadOf(home: Home, replica: string, path: string): ChainHead | undefined {
   return readHeld(home, replica).directories.find((one) => one.path === path && hasVanished(one))?.head
+}
+
+/** The snapshot that a node has saved, or is saving, of its deleted ledger. */
+export interface Rescue {
+  readonly writtenAtMs: number
+  /** Only a complete snapshot has it. */
+  readonly restoreCommand: string | undefined
+}
+
+/** Finds the snapshot of the ledger that has vanished from `path`. The record is not written after that, so older ones are of other losses. */
+export function rescueOf(home: Home, replica: string, path: string): Rescue | undefined {
+  const [newest] = rescueFilesOf(path)
+    .map((file) => ({ file, writtenAtMs: fileAt(file)?.mtimeMs ?? 0 }))
+    .toSorted((one, other) => other.writtenAtMs - one.writtenAtMs)
+  if (newest === undefined || newest.writtenAtMs < (fileAt(recordOf(home, replica))?.mtimeMs ?? 0)) return undefined
+  const { file, writtenAtMs } = newest
+  const ledger = join(path, ledgerDirectory)
+  const steps = [
+    ...(existsSync(ledger) ? [['mv', ledger, `${file}.remains`]] : []),
+    ['windlass', 'node', 'restore', file, '--data-dir', path],
+  ]
+  const command = steps.map((words) => words.map(shellWord).join(' ')).join(' && ')
+  return { writtenAtMs, restoreCommand: file.endsWith('.part') ? undefined : command }
 }
 
 /**

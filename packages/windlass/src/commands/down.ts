@@ -16,7 +16,8 @@ import { readComposeProjects, withUnreadProjects } from '../load/compose-project
 import { openRunningTarget, type RunningFlags } from '../load/running-release.ts'
 import { releasedStack } from '../load/wanted-stack.ts'
 import { agrees } from '../operate/agrees.ts'
-import { removeStack } from '../operate/remove-stack.ts'
+import { awaitRescues } from '../operate/await-rescues.ts'
+import { exceptLedgers, removeStack } from '../operate/remove-stack.ts'
 import { stopEvenOnFullDisk } from '../operate/stop-on-full-disk.ts'
 import { startLine } from '../reporters/outcome-lines.ts'
 import { sayWarningLines } from '../reporters/warning-lines.ts'
@@ -30,21 +31,22 @@ export async function down(options: DownFlags, context: CommandContext): Promise
   await using target = await openRunningTarget({ ...options, deletesData: options.volumes }, context, 'down')
   if (options.volumes && target.place === undefined) await refuseDeletingExternals(target.records, context)
   await (options.volumes ? warnOfLostBackups : warnOfLosses)(target, context)
+  const withoutLedger = options.volumes ? [] : await awaitRescues(target, options, context)
   const question = options.volumes
     ? 'Stop everything and DELETE ALL DATA, including the history?'
-    : 'Stop everything? Data is kept.'
+    : `Stop everything? Data is kept${exceptLedgers(withoutLedger)}.`
   if (!(await agrees(question, options.yes, context)))
     return { exitCode: exitCode.failed, data: { state: 'declined' }, lines: ['nothing was changed'] }
   const { windlass } = commandWords(options, undefined, context)
   const again = windlass(options.volumes ? 'down --volumes' : 'down')
   const sequel = `They stay stopped, also after a reboot. Free some space, then run \`${again}\` to finish, or \`${windlass('start')}\` to start them.`
   const undone = options.volumes ? 'The data was not deleted.' : undefined
-  const recorded = () => removeRecorded(options, target, context)
+  const recorded = () => removeRecorded({ ...options, withoutLedger }, target, context)
   return await stopEvenOnFullDisk({ target, recorded, sequel, undone }, context)
 }
 
 async function removeRecorded(
-  options: DownFlags,
+  options: DownFlags & { readonly withoutLedger: readonly string[] },
   target: OpenedTarget,
   context: CommandContext,
 ): Promise<CommandResult> {
@@ -53,7 +55,8 @@ async function removeRecorded(
   const environment = options.env ?? defaultEnvironment
   const { resources } = await target.observe({ isQuick: true, signal })
   const replaced = options.volumes ? [] : await replacedDataNotes(target, context)
-  const result = await removeStack({ target, command: 'down', environment, volumes, signal, context })
+  const { withoutLedger } = options
+  const result = await removeStack({ target, command: 'down', environment, volumes, withoutLedger, signal, context })
   const kept = result.exitCode === exitCode.done && options.volumes ? await forgetHistory(target, signal) : []
   const endedStops =
     options.volumes || result.exitCode !== exitCode.done ? [] : await stopNotes(resources, target, signal)

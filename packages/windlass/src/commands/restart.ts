@@ -12,6 +12,7 @@ import { commandWords } from '../load/command-words.ts'
 import { openRunningTarget, type RunningFlags } from '../load/running-release.ts'
 import { runningStack } from '../load/wanted-stack.ts'
 import { actionResult, withOutcome } from '../operate/action-result.ts'
+import { awaitRescues } from '../operate/await-rescues.ts'
 import { procedureOf } from '../operate/procedure.ts'
 import { startLine } from '../reporters/outcome-lines.ts'
 import { chooseReporter } from '../reporters/rollout/choose-reporter.ts'
@@ -21,6 +22,7 @@ import { type Selection, selection } from './logs.ts'
 interface RestartFlags extends RunningFlags {
   readonly component: readonly string[]
   readonly dryRun: boolean
+  readonly yes?: boolean
   readonly backup?: boolean
   readonly acceptQuorumLoss: boolean
 }
@@ -31,6 +33,7 @@ export async function restart(options: RestartFlags, context: CommandContext): P
   await using target = await openRunningTarget(options, context, 'restart', ...names)
   const stack = target.place && (await runningStack(target.records, context.interruption.drain).catch(ignoreDamage))
   if (stack && !isDryRun) await awaitCachePasswords(target, stack, context)
+  await awaitRescues(target, options, context)
   using reporter = chooseReporter(context)
   const intent = restartIntent(names, replicaSelection, options.backup === false ? undefined : { report: reporter.say })
   const changeContext = procedureOf('restart', keepingOutputs(target), context, reporter)

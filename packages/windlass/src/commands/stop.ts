@@ -7,6 +7,7 @@ import { undeployedEdits } from '../deploy/undeployed-edits.ts'
 import { commandWords } from '../load/command-words.ts'
 import { openRunningTarget, type RunningFlags } from '../load/running-release.ts'
 import { actionResult, throwFailure, withOutcome } from '../operate/action-result.ts'
+import { awaitRescues } from '../operate/await-rescues.ts'
 import { procedureOf } from '../operate/procedure.ts'
 import { stopEvenOnFullDisk } from '../operate/stop-on-full-disk.ts'
 import { servingLine, startLine } from '../reporters/outcome-lines.ts'
@@ -19,6 +20,7 @@ import { replicaSelection } from './restart.ts'
 interface StopFlags extends RunningFlags {
   readonly component: readonly string[]
   readonly dryRun: boolean
+  readonly yes?: boolean
   readonly acceptQuorumLoss?: boolean
   readonly acceptConsensusRisk?: boolean
   readonly acceptDoubleSigning?: boolean
@@ -28,6 +30,7 @@ interface StopFlags extends RunningFlags {
 export async function stop(options: StopFlags, context: CommandContext): Promise<CommandResult> {
   const { component: named } = options
   await using target = await openRunningTarget(options, context, 'stop', ...named)
+  await awaitRescues(target, options, context)
   const recorded = () => stopOrStart('stop', target, options, context)
   if (options.dryRun) return await recorded()
   const choose = async () => {

@@ -1,3 +1,4 @@
+import { shellWord } from '@windlass/interfaces/shell-quoted'
 import type { CommandWords } from '@windlass/rollout/advice'
 import type { Stack } from '@windlass/stack/stack'
 import type { CommandContext } from '../command.ts'
@@ -26,9 +27,4 @@ export function commandWords(
   if (stack === undefined || stack.target === 'local') return { windlass }
   const { context, namespace } = stack.target.kubernetes
   return { windlass, kubectl: (command) => `kubectl --context ${shellWord(context)} -n ${namespace} ${command}` }
-}
-
-/** Quotes a word for the shell if it is more than a plain name or path. */
-export function shellWord(word: string): string {
-  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`
 }

@@ -1,7 +1,7 @@
+import { shellWord } from '@windlass/interfaces/shell-quoted'
 import { namespaceOf } from '@windlass/render/object/context'
 import type { Stack } from '@windlass/stack/stack'
 import type { OpenedTarget } from '../target/opened-target.ts'
-import { shellWord } from './command-words.ts'
 
 /** Says how to retire each record that Helm still has of an adopted chart. */
 export async function helmRecordWarnings(

@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises'
-import { shellWord } from './command-words.ts'
+import { shellWord } from '@windlass/interfaces/shell-quoted'
 import { shippedFile } from './text-file.ts'
 
 /** The descriptions that come with Windlass. */

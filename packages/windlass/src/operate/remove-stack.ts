@@ -18,6 +18,8 @@ export async function removeStack(options: {
   readonly command: string
   readonly environment: string
   readonly volumes: 'keep' | 'delete'
+  /** The nodes whose ledger was gone before, and so is not kept. */
+  readonly withoutLedger?: readonly string[]
   readonly signal: AbortSignal
   readonly context: CommandContext
 }): Promise<CommandResult> {
@@ -45,8 +47,16 @@ export async function removeStack(options: {
       kept,
       warning: result.state === 'removed' ? result.release.paragraph : undefined,
     },
-    lines: left.length > 0 ? partialLines(left, volumes) : [...resultLines(result, volumes), ...keptLines(kept)],
+    lines:
+      left.length > 0
+        ? partialLines(left, volumes)
+        : [...resultLines(result, volumes, options.withoutLedger), ...keptLines(kept)],
   }
+}
+
+/** Continues a sentence about the data that is kept. */
+export function exceptLedgers(nodes: readonly string[]): string {
+  return nodes.length === 0 ? '' : `, except the deleted ledger of ${nodes.join(' and of ')}`
 }
 
 function keptLines({ claims = [], snapshots = [] }: Partial<Record<'claims' | 'snapshots', readonly string[]>> = {}) {
@@ -64,7 +74,11 @@ function partialLines(left: readonly string[], volumes: 'keep' | 'delete'): read
   ]
 }
 
-function resultLines(result: RemoveResult, volumes: 'keep' | 'delete'): readonly string[] {
+function resultLines(
+  result: RemoveResult,
+  volumes: 'keep' | 'delete',
+  withoutLedger: readonly string[] = [],
+): readonly string[] {
   const deleted = volumes === 'delete'
   switch (result.state) {
     case 'unchanged':
@@ -72,7 +86,9 @@ function resultLines(result: RemoveResult, volumes: 'keep' | 'delete'): readonly
     case 'removed': {
       const { paragraph } = result.release
       return [
-        deleted ? 'everything was stopped, and the data was deleted' : 'everything is stopped; the data is kept',
+        deleted
+          ? 'everything was stopped, and the data was deleted'
+          : `everything is stopped; the data is kept${exceptLedgers(withoutLedger)}`,
         ...(paragraph === undefined ? [] : [`warning: ${paragraph}`]),
       ]
     }

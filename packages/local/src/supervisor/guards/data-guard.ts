@@ -11,7 +11,7 @@ import { configOf } from '../../state/applied-sets.ts'
 import { hasOlderBlocks } from '../../state/chain-head.ts'
 import { containerOf, madeVolumeOf, sharedDirectoryOf } from '../../state/container-records.ts'
 import { type DesiredReplica, type Launch, readDesiredSets } from '../../state/desired-set.ts'
-import { type DataPlaces, findLostData, recordHeldData, vanishedHeadOf } from '../../state/held-data.ts'
+import { type DataPlaces, findLostData, recordHeldData, rescueOf, vanishedHeadOf } from '../../state/held-data.ts'
 import type { RunnerContext, StartObstacle } from '../runner-context.ts'
 import { rememberVote, whyVoteIsLost } from './last-votes.ts'
 import { recordTotalLoss } from './total-loss.ts'
@@ -64,6 +64,12 @@ export async function findMissingData(home: Home, replica: DesiredReplica): Prom
   const places = lost.join(', ')
   const deploy =
     hasLostChain && isDevelopmentChain(launch) ? '`windlass deploy`' : '`windlass deploy --accept-new-data`'
+  const restore = hasLostChain && rescueOf(home, replica.name, launch.dataDirectory)?.restoreCommand
+  if (restore)
+    return obstacle(
+      'DataLost',
+      `Its chain in ${places} has vanished, but it has saved a copy. It starts after \`${restore}\`; ${deploy} starts it without that.`,
+    )
   if (hasLostChain && hasOlderBlocks(launch.dataDirectory))
     return obstacle(
       'DataLost',

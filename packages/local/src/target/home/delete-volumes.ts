@@ -6,6 +6,7 @@ import { recordedPredecessors } from '../../compose/predecessors.ts'
 import type { Home } from '../../files/home.ts'
 import { askRuntime, deleteVolume } from '../../processes/container-runtime.ts'
 import { removeContainer } from '../../processes/containers.ts'
+import { rescueFilesOf } from '../../state/chain-head.ts'
 import { volumeOf } from '../../state/container-records.ts'
 import { forgetFailedRun } from '../../state/failed-runs.ts'
 import { forgetFinished } from '../../state/finished-jobs.ts'
@@ -29,7 +30,7 @@ export function deleteVolumes(home: Home, id: string): void {
     forgetNodeSettings(home, basename(directory))
     forgetVote(home, basename(directory))
     deleteOwn(stagedRecordOf(home, basename(directory)))
-    deleteOwn(directory)
+    for (const path of [...rescueFilesOf(directory), directory]) deleteOwn(path)
   }
   const replicas = new Set(directories.map((directory) => basename(directory)))
   deleteOwn(home.logs, (path) => replicas.has(/^(.+)\.log(\.\d+)*(\.copy|\.times)?$/.exec(basename(path))?.[1] ?? ''))
