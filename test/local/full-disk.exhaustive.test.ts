@@ -72,6 +72,11 @@ test('on a full disk, a program that logs serves on, whatever else is killed, an
   await done('up --detach')
   kill(...relaysOf(first))
   await expectServing()
+  kill(supervisorProcess(place.home), ...relaysOf(first))
+  const waiting = answer()
+  await done('up --detach')
+  expect(await waiting).toBe('one')
+  await expectServing()
   expect(program()).toBe(first)
 
   kill(first)
@@ -169,6 +174,17 @@ test('a deploy leaves the rest of the reserve to a rollback', async (context) =>
   place.write('api/main.js', loggingServer('three'))
   expect(await windlass('deploy')).toMatch(/^1 .*the disk is full.*kept for/s)
   await done('rollback --yes')
+  expect(await answer()).toBe('one')
+})
+
+test('a rollback without a reserve takes the space of the oldest logs', async (context) => {
+  const { disk, place, windlass, done, answer } = await startOnSmallDisk(context)
+  for (let request = 0; request < 10; request++) await answer()
+  place.write('api/main.js', loggingServer('two'))
+  await done('deploy')
+  spendReserve(place)
+  disk.fill()
+  expect(await windlass('rollback --yes')).toMatch(/^0 .*the oldest logs were deleted/s)
   expect(await answer()).toBe('one')
 })
 

@@ -58,6 +58,11 @@ export function keepReserve(root: string): void {
   grow(reserve, wantedBytes)
 }
 
+/** Moves all free space into the reserve of a home, up to its full size. */
+export function fillReserve(root: string): void {
+  grow(reserveOf(root), reserveBytes)
+}
+
 /**
  * Runs a task that writes at `path`. While the disk is full, it repeats the task with more and more space from the reserve of the
  * home around that path. The reserve then takes back what is still free.

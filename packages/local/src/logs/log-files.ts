@@ -2,9 +2,9 @@ import { appendFileSync, renameSync, statSync, truncateSync, writeFileSync } fro
 import { join } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
 import { ifPresent, listFiles } from '../files/atomic-file.ts'
-import { freeBytesAt, isDiskFull, withRoom } from '../files/disk-reserve.ts'
-import { ifReadable } from '../files/file-facts.ts'
-import { type Home, supervisorLogOf } from '../files/home.ts'
+import { fillReserve, freeBytesAt, isDiskFull, reserveShare, withRoom } from '../files/disk-reserve.ts'
+import { fileAt, ifReadable } from '../files/file-facts.ts'
+import { type Home, homeAt, supervisorLogOf } from '../files/home.ts'
 import { runCommandSync } from '../run-command.ts'
 import { readRange, sizeOf } from './file-ranges.ts'
 import { appendMark, marksOfRange, presentMark, timesPathOf, writeMarks } from './log-times.ts'
@@ -119,6 +119,28 @@ export function shrinkOnFullDisk(home: Home, replica: string, run: number): void
   cutForRoom(logPathOf(home, replica))
 }
 
+/** A rollback needs less than this share of the reserve. */
+const shareForRollback = 0.5
+
+/** Refills a spent reserve of the home at `root` with the space of finished logs, the oldest first. Returns how many it has deleted. */
+export function giveLogsToReserve(root: string): number {
+  const isSpent = () => reserveShare(root) < shareForRollback
+  if (!isSpent()) return 0
+  const { logs } = homeAt(root)
+  const parts = listFiles(logs)
+    .filter((name) => /\.log\.\d+\.\d+$/.test(name))
+    .map((name) => ({ path: join(logs, name), atMs: fileAt(join(logs, name))?.mtimeMs ?? 0 }))
+    .toSorted((one, other) => other.atMs - one.atMs)
+  let count = 0
+  for (fillReserve(root); isSpent(); count++) {
+    const oldest = parts.pop()
+    if (oldest === undefined) break
+    deletePart(oldest)
+    fillReserve(root)
+  }
+  return count
+}
+
 function keepEnd(live: string): void {
   const end = readRange(live, Math.max(0, sizeOf(live) - keptEndBytes), keptEndBytes)
   truncateSync(live)
@@ -183,7 +205,7 @@ function dropOldParts(home: Home, replica: string): void {
   }
 }
 
-function deletePart({ path }: LogPart): void {
+function deletePart({ path }: Pick<LogPart, 'path'>): void {
   deleteOwn(timesPathOf(path))
   deleteOwn(path)
 }

@@ -1,3 +1,4 @@
+import { giveLogsToReserve } from '@windlass/local/log-files'
 import {
   breakingMigrationOf,
   breakingMigrationText,
@@ -113,6 +114,8 @@ export async function rollBackTarget(flags: RollbackFlags, context: CommandConte
     )
   await using target = await openRunningTarget(flags, context)
   const destination = await chooseDestination(flags, target, context)
+  if (!isDryRun && target.place === undefined && giveLogsToReserve(context.home) > 0)
+    sayWarningLines(['The disk is full, so the oldest logs were deleted to make room for the rollback.'], context)
   const { number, wanted, replacedOutputs } = destination
   if (flags.cancelUpgrade && !isDryRun) await interruptUpgrade({ target, context })
   if (!isDryRun) for (const { warning } of replacedOutputs) sayWarningLines([warning], context)

@@ -8,7 +8,7 @@ export function fullDisk(error: unknown, home: string, isFull = isDiskFull): Cod
   // A write to an open file names no path, so the disk itself is asked.
   if (!lacksSpace(error) || !isFull(home)) return undefined
   return new CodedError('WINDLASS_HOME_UNWRITABLE', `Cannot write to ${home}: the disk is full.`, {
-    hint: `Free a few MiB on it, and repeat the command. The logs in ${join(home, 'logs')} can be emptied with \`truncate --size 0\`.`,
+    hint: `Free a few MiB on it, and repeat the command. The logs in ${join(home, 'logs')} can be emptied with \`truncate --size 0\`. \`stop\` and \`down\` need no room.`,
     cause: error,
   })
 }
