@@ -1,10 +1,12 @@
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, readdirSync, rmSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { beaconOwnFiles } from '@windlass/stack/own-files'
 import { expect, test } from 'vitest'
 import { serveArchive } from '../../packages/data/testing/archive-server.ts'
 import { CosmosNetwork, minidWith } from '../support/chains/cosmos-network.ts'
 import { outcomeOf } from '../support/chains/other-chains.ts'
+import { backupIn, writeWatchedStack } from '../support/harness/backed-up-place.ts'
 import { needsProgram } from '../support/harness/needs-program.ts'
 import { Place } from '../support/harness/place.ts'
 
@@ -62,6 +64,47 @@ test('a validator that a patch has led off the chain is repaired from a sentry, 
   place.write(voteFile, vote)
   await place.done(['start', 'validator'])
   expect([keys(), await network.doubleVotes()]).toEqual([ownKeys, []])
+})
+
+test('a validator without a backup keeps its keys, last vote and slashing history when its whole chain is restored', async (context) => {
+  needsProgram(context, 'minid')
+  needsProgram(context, 'restic')
+  await using network = await CosmosNetwork.start()
+  await using place = await Place.make()
+  const { validator } = network.components(place)
+  cpSync(join(network.homes, 'sentry-0'), join(network.homes, 'node-0'), { recursive: true })
+  cpSync(join(network.homes, 'validator-0'), join(network.homes, 'node-1'), { recursive: true })
+  const env = { ...validator.env, DIAL: network.peer }
+  // No client of Ethereum runs here, so only the names of its files are real.
+  const node = { ...validator, needs: [], env, ownFiles: beaconOwnFiles, backup: backupIn(place, { stop: true }) }
+  const history = ['validators/slashing_protection.sqlite', 'validator/slashprotection/key.yml']
+  const pathOf = (file: string) => `home/data/node-1/${file}`
+  const vote = pathOf('data/priv_validator_state.json')
+  const own = () => ['config/priv_validator_key.json', 'config/node_key.json', ...history].map((file) => place.read(pathOf(file)))
+  const lastVote = () => Number(JSON.parse(place.read(vote)).height)
+  writeWatchedStack(place, { node })
+  await place.done(['up', '--detach'])
+  await place.done(['backup'])
+  writeWatchedStack(place, { node: { ...node, replicas: 2 } })
+  await place.done(['deploy', '--no-backup'])
+  await expect.poll(lastVote).toBeGreaterThan(await network.height())
+  for (const file of [...history, 'data/later']) place.write(pathOf(file), file)
+
+  // While the node is stopped, its vote cannot move on.
+  await place.done(['stop', 'node-1', '--yes', '--accept-quorum-loss'])
+  const before = [own(), place.read(vote)]
+  expect((await outcomeOf(place, ['restore', 'node', '--yes']))[1]).toContain('for lack of a backup: node-1')
+  expect([own(), place.read(vote)]).toEqual(before)
+  expect(existsSync(join(place.directory, pathOf('data/later')))).toBe(false)
+  await place.done(['start', 'node-1'])
+  await expect.poll(lastVote).toBeGreaterThan(await network.height())
+
+  const newerVote = lastVote()
+  await place.done(['stop', 'node-1', '--yes', '--accept-quorum-loss'])
+  await place.done(['restore', 'node', '--undo'])
+  expect([own(), place.read(pathOf('data/later'))]).toEqual([before[0], 'data/later'])
+  expect(lastVote()).toBeGreaterThanOrEqual(newerVote)
+  expect(await network.doubleVotes()).toEqual([])
 })
 
 test('a validator is never cut off while its two sentries are backed up', async (context) => {
