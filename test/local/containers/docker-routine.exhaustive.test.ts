@@ -43,7 +43,7 @@ test('`--pull` spares databases and signers, and a tag goes with the last releas
       .match(/(?<=\bVERSION=)\d/g)
       ?.join('')
   const imageOfWeb = () => docker('inspect', '--format={{.Image}}', `${project}-web-1`).slice(7, 19)
-  const tags = () => docker('images', '--format={{.Tag}}', `windlass/${project}-web`)
+  const tags = () => docker('images', '--format={{.Tag}}', `0.windlass/${project}-web`)
   await place.done(['up', '--detach'])
   const first = imageOfWeb()
 
@@ -61,7 +61,7 @@ test('`--pull` spares databases and signers, and a tag goes with the last releas
   expect(versions()).toBe('22112')
 
   const ofOtherHome = `${first}-00000000`
-  docker('tag', first, `windlass/${project}-web:${ofOtherHome}`)
+  docker('tag', first, `0.windlass/${project}-web:${ofOtherHome}`)
   await place.done(['history', '--prune', '1'])
   expect(
     tags()
@@ -115,5 +115,5 @@ test('`down --leave` hands a project back with its data, unless a signer is stop
   expect(docker('exec', `${project}-db-1`, 'ls', '/data')).toBe('rows')
   expect(place.read('runs/count')).toBe('.')
   expect(place.read('home/secrets/hidden-values.json')).toContain('for-tests')
-  expect(docker('images', '--quiet', `windlass/${project}-*`)).toBe('')
+  expect(docker('images', '--quiet', `0.windlass/${project}-*`)).toBe('')
 })

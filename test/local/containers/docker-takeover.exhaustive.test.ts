@@ -257,6 +257,27 @@ test('a deploy restores the tag that a prune has taken, and refuses another PGDA
   expect(await planWith('/var/lib/postgresql/data/new')).toMatch(/^1 .*store would get another PGDATA/s)
 })
 
+test('`prune --all` leaves the tag that compose needs, and a deploy keeps that image for a rollback again', async () => {
+  await using place = await Place.make()
+  const { docker, project } = engineOf(place)
+  const image = `${project}:1`
+  const build = (version: number) => {
+    place.write('web/Dockerfile', `FROM ${nodeImage}\nLABEL test=${project} version=${version}\n`)
+    return docker('build', '--quiet', `--tag=${image}`, 'web')
+  }
+  const first = build(1)
+  using shop = startShop(place, { web: { ...service, image } })
+  await shop.takeOver()
+  docker('image', 'prune', '--all', '--force', `--filter=label=test=${project}`)
+  expect(docker('images', '--quiet', '--no-trunc', image)).toBe(first)
+
+  build(2)
+  await place.done(['deploy'])
+  docker('image', 'prune', '--force', `--filter=label=test=${project}`)
+  await place.done(['rollback'])
+  expect(docker('inspect', '--format={{.Image}}', `${project}-web-1`)).toBe(first)
+})
+
 test('an old container stays if no successor mounts its volume', async () => {
   await using place = await Place.make()
   using shop = startShop(place)

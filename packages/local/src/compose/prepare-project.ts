@@ -8,7 +8,7 @@ import type { Resource } from '@windlass/target/resource'
 import { z } from 'zod'
 import { type CodeVersion, contentOf, type Manifest } from '../code/manifest.ts'
 import type { Home } from '../files/home.ts'
-import { buildImage, imageIdOf, pullImage } from '../processes/container-images.ts'
+import { buildImage, imageIdOf, keepServiceImage, pullImage, serviceRepository } from '../processes/container-images.ts'
 import { askRuntime, type ContainerRuntime, findContainerRuntime } from '../processes/container-runtime.ts'
 import { readDesiredSets } from '../state/desired-set.ts'
 import type { HiddenValues } from '../state/hidden-values.ts'
@@ -141,12 +141,14 @@ function prepareImages(
   containers: readonly ComposeContainer[],
   { home, values, environment, isPlanned, inUse }: PrepareOptions & { readonly inUse: readonly ComposeContainer[] },
 ): ReadonlyMap<ComposeContainer, ImageFacts | undefined> {
+  // A prune may have taken the tag that keeps an image for a rollback.
+  for (const container of isPlanned ? [] : inUse) keepServiceImage(home, runtime, container)
   const built = new Map<string, string>()
   const finished = new Map<string, string>()
   const keyOf = ({ image, build }: ComposeContainer) => JSON.stringify([image, build])
   const reveal = (text: string) => values.reveal(text)
   for (const container of containers) {
-    const { image, build, project, service } = container
+    const { image, build } = container
     if (build === undefined || built.has(keyOf(container))) continue
     const revealed = {
       ...build,
@@ -154,7 +156,7 @@ function prepareImages(
       text: build.text && reveal(build.text),
       options: build.options.map(reveal),
     }
-    const name = `windlass/${project}-${service}`.toLowerCase()
+    const name = serviceRepository(container)
     const id = buildImage({ runtime, home, build: revealed, name, finished, environment, needsBuildKit: true })
     built.set(keyOf(container), id).set(image, id)
     if (!isPlanned) askRuntime(runtime, ['tag', id, image])

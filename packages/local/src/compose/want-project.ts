@@ -4,8 +4,8 @@ import type { ComposeContainer } from '@windlass/interfaces/container-settings'
 import type { Resource } from '@windlass/target/resource'
 import { type CodeChange, codeChanges, manifestPath, readManifestAt } from '../code/manifest.ts'
 import { ensureHome, type Home } from '../files/home.ts'
-import { ownTag } from '../processes/container-images.ts'
-import { askRuntime, type ContainerRuntime } from '../processes/container-runtime.ts'
+import { keepServiceImage } from '../processes/container-images.ts'
+import type { ContainerRuntime } from '../processes/container-runtime.ts'
 import { type DesiredReplica, readDesiredSet, readDesiredSets } from '../state/desired-set.ts'
 import { recordFinished } from '../state/finished-jobs.ts'
 import { processSetOf } from '../state/render-desired.ts'
@@ -51,19 +51,10 @@ export async function wantTakeover(home: Home, id: string, takeover: Takeover | 
   await wantProject(home, { id }, replicas, takeover)
 }
 
-/**
- * Gives the image of a release a name, which keeps `image prune` from deleting it once its tag has moved. Throws
- * `LOCAL_IMAGE_MISSING` if it is gone all the same, before the container that runs is stopped for it.
- */
-function keepImage(
-  home: Home,
-  runtime: ContainerRuntime,
-  { project, service, image, imageId }: ComposeContainer,
-): void {
-  if (imageId === undefined) return
-  const name = ownTag(home, `windlass/${project}-${service}`, imageId.slice(0, 12))
-  if ((askRuntime(runtime, ['tag', imageId, name]) ?? askRuntime(runtime, ['image', 'inspect', imageId])) !== undefined)
-    return
+/** Throws `LOCAL_IMAGE_MISSING` if the image of a release is gone, before the container that runs is stopped for it. */
+function keepImage(home: Home, runtime: ContainerRuntime, container: ComposeContainer): void {
+  if (keepServiceImage(home, runtime, container)) return
+  const { service, image, imageId = '' } = container
   throw new CodedError(
     'LOCAL_IMAGE_MISSING',
     `${runtime} no longer has the image ${imageId.slice(0, 12)} of ${service}.`,

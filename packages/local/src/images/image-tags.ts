@@ -46,7 +46,7 @@ function removeTags(home: Home, dropped: readonly ProcessSet[], references: () =
   const needed = references()
   const listed = askRuntime(runtime, ['images', '--format={{.Repository}}:{{.Tag}}'])?.split('\n') ?? []
   const unneeded = listed.filter((name) => {
-    const [, tag, id = ''] = /^(?:localhost\/)?(windlass\/[^:]+:([0-9a-f]{12}).*)$/.exec(name) ?? []
+    const [, tag, id = ''] = /^(?:localhost\/)?((?:0\.)?windlass\/[^:]+:([0-9a-f]{12}).*)$/.exec(name) ?? []
     return tag !== undefined && (tag.endsWith(ownTagSuffix(home)) || unmarked.includes(tag)) && !needed.includes(id)
   })
   if (unneeded.length > 0) askRuntime(runtime, ['rmi', ...unneeded])

@@ -61,6 +61,26 @@ export function ownTag(home: Home, repository: string, version: string): string 
   return `${repository}:${version}${ownTagSuffix(home)}`.toLowerCase()
 }
 
+/**
+ * Returns the repository of the tags that keep the images of a compose service. `prune --all` leaves an image in use only the tag that
+ * sorts last, which must be the one that compose looks for.
+ */
+export function serviceRepository({ project, service }: ComposeContainer): string {
+  return `0.windlass/${project}-${service}`.toLowerCase()
+}
+
+/** Gives the image of a compose service a name that keeps `image prune` from deleting it once its tag has moved. False if it is gone. */
+export function keepServiceImage(home: Home, runtime: ContainerRuntime, container: ComposeContainer): boolean {
+  const { imageId } = container
+  if (imageId === undefined) return true
+  const name = ownTag(home, serviceRepository(container), imageId.slice(0, 12))
+  if (imageIdOf(runtime, name) !== undefined) return true
+  if (askRuntime(runtime, ['tag', imageId, name]) === undefined) return imageIdOf(runtime, imageId) !== undefined
+  // Earlier versions used this name, which sorts after most others.
+  askRuntime(runtime, ['rmi', name.replace(/^0\./, '')])
+  return true
+}
+
 /** Returns the ID of an image without `sha256:`, or `undefined` if the engine lacks it. */
 export function imageIdOf(runtime: ContainerRuntime, image: string): string | undefined {
   return askRuntime(runtime, ['image', 'inspect', '--format={{.Id}}', image])?.replace(/^sha256:/, '')
