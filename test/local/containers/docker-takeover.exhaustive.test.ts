@@ -278,6 +278,20 @@ test('`prune --all` leaves the tag that compose needs, and a deploy keeps that i
   expect(docker('inspect', '--format={{.Image}}', `${project}-web-1`)).toBe(first)
 })
 
+test('a service may drop a named volume only while that is empty', async () => {
+  await using place = await Place.make()
+  const { docker, project } = engineOf(place)
+  const { windlass } = programProject(place)
+  const describe = (volumes: readonly string[]) =>
+    place.write('compose.yaml', JSON.stringify({ services: { api: { ...service, volumes } }, volumes: { cache: {} } }))
+  describe(['cache:/cache'])
+  await place.done(['up', '--detach', '--boot=false'])
+  describe([])
+  expect(await windlass('plan')).toMatch(/^0 /)
+  docker('exec', `${project}-api-1`, 'touch', '/cache/file')
+  expect(await windlass('plan')).toMatch(/^1 .*api would have no volume at \/cache/s)
+})
+
 test('an old container stays if no successor mounts its volume', async () => {
   await using place = await Place.make()
   using shop = startShop(place)
