@@ -2,6 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { ComposeWatch } from '../compose/compose-commands.ts'
 import { ensureHome, type Home, homeAt } from '../files/home.ts'
 import type { DesiredReplica } from '../state/desired-set.ts'
 import type { ReplicaStatus } from '../state/set-status.ts'
@@ -61,7 +62,8 @@ test.each([
     ps*) echo id;;
   esac`)
   const status = { name: replica.name, startedAtMs: 0, stopGraceMs: 1_000 } as ReplicaStatus
-  expect(await followOutsideEnd({ home } as RunnerContext, status, replica.launch)).toBe(end)
+  const context = { home, composeWatch: new ComposeWatch() } as RunnerContext
+  expect(await followOutsideEnd(context, status, replica.launch)).toBe(end)
   expect(isStopped(home, replica.name)).toBe(end === 'stop')
   expect(readFileSync(join(home.root, 'calls'), 'utf8').includes('stop -t 1 id')).toBe(end !== 'stop')
 })
