@@ -84,11 +84,11 @@ test('a rollback whose image was pruned is refused before its first step', async
   expect(await windlass('status')).toContain('is healthy: release 2')
 })
 
-test('`docker compose up` causes one finding, whose advice works', async () => {
+test('a replacement by `docker compose up` causes one finding, whose advice works', async () => {
   await using place = await Place.make()
   const { client, compose, windlass } = shopAt(place)
   await place.done(['up', '--detach'])
-  compose('up', '--detach', '--no-build')
+  compose('up', '--detach', '--no-build', '--force-recreate')
   await expect
     .poll(() => windlass('status'), { interval: 1_000 })
     .toContain('has replaced the containers of api, proxy')
