@@ -17,10 +17,13 @@ function filesOf(home: Home) {
   return lasting.flatMap((file) => file.pathsIn(home).map((path) => ({ file, path })))
 }
 
+/** These list every file of a release's code, so parsing them would delay a rollback. The record of that release has the format too. */
+const listsOfCode = /^programs\/(manifests\/|.*\/inventory\.json$)/
+
 /** Throws `ROLLOUT_LATER_FORMAT` if a file of the home has a later format. */
 export function refuseLaterFiles(home: Home): void {
   for (const { file, path } of filesOf(home)) {
-    const later = file.laterFormatOf(path)
+    const later = !listsOfCode.test(file.definition.name) && file.laterFormatOf(path)
     if (later) throw later
   }
 }
