@@ -80,7 +80,8 @@ test('a validator without a backup keeps its keys, last vote and slashing histor
   const history = ['validators/slashing_protection.sqlite', 'validator/slashprotection/key.yml']
   const pathOf = (file: string) => `home/data/node-1/${file}`
   const vote = pathOf('data/priv_validator_state.json')
-  const own = () => ['config/priv_validator_key.json', 'config/node_key.json', ...history].map((file) => place.read(pathOf(file)))
+  const own = () =>
+    ['config/priv_validator_key.json', 'config/node_key.json', ...history].map((file) => place.read(pathOf(file)))
   const lastVote = () => Number(JSON.parse(place.read(vote)).height)
   writeWatchedStack(place, { node })
   await place.done(['up', '--detach'])
