@@ -84,6 +84,10 @@ test('a key without a witness pages, and starts by itself or with consent', { ti
   const pages = () => JSON.stringify(receiver.messages.filter(({ severity }) => severity === 'critical'))
   await expect.poll(pages, patiently).toContain(consent)
   await network.startOthers(versions.v1)
+  // The last commit of the restarted network may still have a vote from before the power cut.
+  const restartHeight = await network.height()
+  await expect.poll(replica, patiently).toMatchObject({ run: 2 })
+  await expect.poll(() => network.height(), patiently).toBeGreaterThan(restartHeight + 2)
   await expect.poll(() => network.hasVoteOf('validator-0'), patiently).toBe(true)
 
   await place.cutPower()
