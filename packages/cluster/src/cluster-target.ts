@@ -38,6 +38,7 @@ import { removeResource } from './change/remove/remove-resource.ts'
 import { replacePod, restartPod, Turns } from './change/replace/replace-replica.ts'
 import { isCronJob, runCronJob } from './change/replace/scheduled-runs.ts'
 import { startPods, stopPods } from './change/stop/stop-replicas.ts'
+import { batchReads } from './observe/batch-reads.ts'
 import { ClusterTestPods } from './observe/cluster-test-pods.ts'
 import { Mirror } from './observe/mirror.ts'
 import { appliedObjects, observeNamespace, readObjects } from './observe/observe-namespace.ts'
@@ -157,9 +158,9 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
   const mirror = new Mirror(context)
   const records = new CachedRecords(new SecretRecords(scope, { randomId: randomUUID }), lock)
   const shared = { summary: new SharedRecords(scope, 'summary'), repairs: new SharedRecords(scope, 'repairs') }
-  const probation = new ClusterProbation(scope, (signal) =>
-    observeNamespace(context, { isQuick: true, isPolled: true, signal }),
-  )
+  // Every workload of a plan polls, and before the watches run, each poll lists the whole namespace.
+  const poll = batchReads((signal) => observeNamespace(context, { isQuick: true, isPolled: true, signal }))
+  const probation = new ClusterProbation(scope, poll)
   const apply: Target['apply'] = async (request) => {
     await keeper.write(request.resource, request.signal)
     const resource = await storedValues.write(request.resource, request.signal)
@@ -222,6 +223,7 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
         await Promise.all([storedValues.findKeys(query), keeper.findKeys(query), findExistingKeys(scope, query)])
       ).flat(),
     async observe(request) {
+      if (request.isQuick && request.isPolled && !request.wanted) return poll(request.signal)
       const fill = async (one: Resource) => ({ ...one, body: await storedValues.filled(one.body, request.signal) })
       return observeNamespace(
         context,

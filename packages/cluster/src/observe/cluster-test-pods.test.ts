@@ -73,6 +73,18 @@ test('a test pod runs the next template, and its removal checks that a successor
   expect(dryRuns.at(-1)).toMatchObject({ kind: 'Pod', metadata: { name } })
 })
 
+test('a successor does not wait for the deletion of a test pod whose containers have ended', async () => {
+  const { api, connection, testPods, pods } = namespace()
+  const deletionTimestamp = new Date(api.nowMs + 30_000).toISOString()
+  api.create(podsPath, { metadata: { name: 'test', deletionTimestamp }, status: { phase: 'Succeeded' } })
+  // The kubelet has yet to clean up.
+  const send = connection.request
+  connection.request = async (request) =>
+    request.method === 'DELETE' ? { status: 200, body: {}, warnings: [], serverTimeMs: api.nowMs } : send(request)
+  await testPods.remove({ name: 'test', signal })
+  expect(pods()).toHaveLength(1)
+})
+
 test('no test pod starts if a Service would send it clients', async () => {
   const { api, start, pods } = namespace()
   api.create(servicesPath, {

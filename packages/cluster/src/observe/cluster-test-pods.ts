@@ -3,10 +3,10 @@ import { isCodedError } from '@windlass/errors/coded-error'
 import { isOfUserFiles, serviceSelects } from '@windlass/target/object-traits'
 import type { TestPodStart, TestPods } from '@windlass/target/test-pods'
 import type { IDeployment } from 'kubernetes-models/apps/v1'
-import type { IService } from 'kubernetes-models/v1'
+import type { IPod, IService } from 'kubernetes-models/v1'
 import { createObject, listObjects, readObject, requestDeletion } from '../api/live/collection.ts'
 import { removedFields } from '../api/live/dropped-fields.ts'
-import { isTerminating, type Live, type LiveObject, parseResourceId, timeMs } from '../api/live/live-object.ts'
+import { hasEnded, isTerminating, type Live, parseResourceId, timeMs } from '../api/live/live-object.ts'
 import type { SharedInformers } from '../api/live/shared-informers.ts'
 import type { NamespaceScope } from '../api/ownership.ts'
 import { wantedObject } from '../change/apply/wanted-object.ts'
@@ -61,8 +61,10 @@ export class ClusterTestPods implements TestPods {
     await requestDeletion(connection, `${podsPath(this.#scope)}/${name}`, {}, { signal })
     if (isUrgent) return
     // The watch may not show the deletion yet. A pod on a lost machine is never seen to end.
-    const isRunning = ({ metadata }: LiveObject) =>
-      metadata.name === name && (!metadata.deletionTimestamp || timeMs(metadata.deletionTimestamp) > connection.now())
+    const isRunning = (one: Live<IPod>) => {
+      const { name: own, deletionTimestamp } = one.metadata
+      return own === name && !hasEnded(one) && (!deletionTimestamp || timeMs(deletionTimestamp) > connection.now())
+    }
     while ((await this.#pods(signal)).some(isRunning)) await delay(lookMs, undefined, { signal })
     if (pod === undefined) return
     // A ReplicaSet whose pod is refused tries again ever more slowly.
@@ -102,8 +104,9 @@ export class ClusterTestPods implements TestPods {
     return createObject(this.#scope.connection, podsPath(this.#scope), pod, { query, answers: [409], signal })
   }
 
-  async #pods(signal: AbortSignal): Promise<readonly LiveObject[]> {
-    return [...(await this.#informers.list({ path: podsPath(this.#scope), detail: 'whole' }, signal)).values()]
+  async #pods(signal: AbortSignal): Promise<readonly Live<IPod>[]> {
+    const pods = await this.#informers.list({ path: podsPath(this.#scope), detail: 'whole' }, signal)
+    return [...pods.values()] as Live<IPod>[]
   }
 
   /** Repeats a request that a quota refuses, as long as pods are ending. */

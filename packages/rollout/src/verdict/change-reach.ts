@@ -29,6 +29,8 @@ export class ChangeReach {
   readonly #plan: RunnablePlan
   readonly #description: unknown
   readonly #components: StoredStack['components']
+  /** Maps a component to those that it uses directly. */
+  readonly #uses = new Map<string, readonly string[]>()
   /** The operations that change what runs. */
   readonly operations: readonly AnyOperation[]
 
@@ -138,7 +140,11 @@ export class ChangeReach {
   /** Lists the components that a route depends on. The ingress needs the backends of all its routes, so its own needs are not followed. */
   dependenciesOf({ component, backends }: Route): readonly string[] {
     const reached = new Set(backends)
-    for (const name of reached) for (const used of this.#usedBy(name)) reached.add(used)
+    for (const name of reached) {
+      const uses = this.#uses.get(name) ?? this.#usedBy(name)
+      this.#uses.set(name, uses)
+      for (const used of uses) reached.add(used)
+    }
     return [...reached.add(component)]
   }
 

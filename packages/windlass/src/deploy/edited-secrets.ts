@@ -16,10 +16,15 @@ export async function withValuesOfOthers(
   const renamed: RenamedStore[] = []
   const warnings: string[] = []
   let { resources } = release.rendered
-  for (const secret of adoptedSecrets(release).filter(({ component }) => release.only?.includes(component) ?? true)) {
+  const secrets = adoptedSecrets(release).filter(({ component }) => release.only?.includes(component) ?? true)
+  const read = async (secret: Resource) => ({
+    secret,
+    filled: await storedValues.filled(objectBody(secret.body), signal),
+    ofOthers: Object.entries(await storedValues.setByOthers(nameOf(secret), signal)),
+  })
+  for (const { secret, filled, ofOthers } of await Promise.all(secrets.map(read))) {
     const name = nameOf(secret)
-    const { metadata, data = {}, stringData = {} } = await storedValues.filled(objectBody(secret.body), signal)
-    const ofOthers = Object.entries(await storedValues.setByOthers(name, signal))
+    const { metadata, data = {}, stringData = {} } = filled
     const from = metadata?.annotations?.[storedValuesAnnotation]
     const inData = ofOthers.filter(([key, value]) => key in data && data[key] !== value)
     const inText = ofOthers.filter(([key, value]) => key in stringData && !wasWritten({ secret, key, value }, applied))
