@@ -87,8 +87,10 @@ export const measure: Benchmark = async ({ version, directory, signal }) => {
         dataVersion: variant.isStateless ? running.dataVersion : index + 2,
       }
       const seconds = await timed(name, 'deploy', next)
-      const rollbackSeconds = rollsBack ? await timed(`rollback of the ${name}`, 'rollback', running) : undefined
-      if (!rollsBack && !variant.broken) running = next
+      const rollback = `rollback of the ${name}`
+      const isUndone = rollsBack && selectedSteps.test(rollback)
+      const rollbackSeconds = isUndone ? await timed(rollback, 'rollback', running) : undefined
+      if (!isUndone && !variant.broken) running = next
       if (variant.isStateless) continue
       figures[`${name}, ratio`] = seconds / byPhaseSeconds
       if (rollbackSeconds !== undefined) figures['rollback, ratio'] = rollbackSeconds / byPhaseSeconds

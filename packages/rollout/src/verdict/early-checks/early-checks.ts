@@ -176,7 +176,10 @@ export class EarlyChecks implements AsyncDisposable {
     const run = this.#run
     const find = async () => {
       const tests = (await this.#allRequests()).filter((one) => isServedBy(one, workload, run.plan.rendered))
-      return isDeploy(run) || (await isWorthTesting(run, workload, tests)) ? tests : []
+      if (isDeploy(run)) return tests
+      // In an outage, a test pod for every service would delay the one that ends it.
+      const proofs = this.#hasOutage() ? tests.filter(({ check }) => check !== undefined) : tests
+      return (await isWorthTesting(run, workload, proofs)) ? tests : []
     }
     const requests = this.#workloadRequests.get(workload.id) ?? find()
     this.#workloadRequests.set(workload.id, requests)

@@ -59,6 +59,16 @@ test.each([
   expect(cluster.testPods).toEqual([])
 })
 
+test.each([
+  ['while clients are served, a service without checks gets a test pod', [], ['api', 'mail', 'search']],
+  ['in an outage, only a service that passes one of its checks gets a test pod', ['mail 2'], ['api']],
+])('%s', async (_, broken, tested) => {
+  const cluster = await afterUpdate(failing(...broken), { services: { api: checked, mail: checked, search: {} } })
+  expect(await cluster.rollBack(1)).toMatchObject({ state: 'deployed' })
+  expect(tested.concat('search').map(cluster.versionOf)).not.toContain(2)
+  expect(cluster.started.map((name) => name.split(/[ -]/)[0]).toSorted()).toEqual(tested)
+})
+
 test('a caller that needs the earlier version of its callee is tested again after it', async () => {
   const cluster = await afterUpdate(({ component, version, versionOf }) =>
     component === 'web' && version === 1 && versionOf('api') === 2 ? 500 : 200,
