@@ -43,6 +43,7 @@ export async function runVerified(
 ): Promise<Seen & Pick<Trace, 'checks' | 'testRequests' | 'measuredUntilMs'>> {
   await using early = new EarlyChecks(run, {
     hasFailingRoute: () => checks.hasFailingRoute(),
+    faultyServices: () => checks.faultyServices(),
     before: (operation, turn) => checks.before(operation, turn),
   })
   using checks: RunningChecks = new RunningChecks(() => early.errors.measurement())

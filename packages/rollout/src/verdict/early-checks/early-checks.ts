@@ -15,6 +15,7 @@ import { descriptionOf, isDeploy, reachOf, type VerifiedRun } from '../verified-
 import { CallersFirst } from './callers-first.ts'
 import type { CourseContext } from './course-context.ts'
 import { DataContinuity } from './data-continuity.ts'
+import { FaultsFirst } from './faults-first.ts'
 import { FirstPodErrors } from './first-pod-errors.ts'
 import { FirstReplica } from './first-replica.ts'
 import { OldVersionChecks } from './old-version.ts'
@@ -23,7 +24,7 @@ import { isTestedRollback, isWorthTesting } from './rollback-test.ts'
 import { StageChecks } from './stage-checks.ts'
 import { TestPodOutages } from './test-pod-outages.ts'
 
-type RunningRoutes = Pick<RunningChecks, 'hasFailingRoute' | 'before'>
+type RunningRoutes = Pick<RunningChecks, 'hasFailingRoute' | 'faultyServices' | 'before'>
 
 /**
  * Checks a release while its plan runs: the data of each database, the old version after each migration, and the new version of each workload
@@ -45,6 +46,7 @@ export class EarlyChecks implements AsyncDisposable {
   readonly #pending: PendingChanges
   readonly #stages: StageChecks
   readonly #callersFirst: CallersFirst
+  readonly #faultsFirst: FaultsFirst
   readonly #routes: RunningRoutes
   readonly #hasOutage: () => boolean
   /** Whether the run replaces a version with which the new one can be compared. */
@@ -69,6 +71,7 @@ export class EarlyChecks implements AsyncDisposable {
     this.#hasOutage = () => wasDown || routes.hasFailingRoute()
     this.#routes = routes
     this.#callersFirst = new CallersFirst(this.#courseContext())
+    this.#faultsFirst = new FaultsFirst(this.#courseContext(), () => routes.faultyServices())
     this.#stages = new StageChecks(this.#courseContext(), (id) => this.#firstReplicas.get(id)?.hasPassed === true)
   }
 
@@ -116,6 +119,7 @@ export class EarlyChecks implements AsyncDisposable {
       this.#callersFirst.giveUp()
       return turn.postpone(postponement)
     }
+    await this.#faultsFirst.before(operation, turn)
     await this.#firstReplicaOf(operation)?.before(operation, { ...turn, postpone })
     // Only the new version works, so nothing holds it back, not even the end of the release.
     if (isChange && this.outages.has(operation.resource)) return 'urgent'

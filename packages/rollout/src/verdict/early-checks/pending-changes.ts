@@ -65,6 +65,11 @@ export class PendingChanges {
     return !this.#changes().some((one) => one.resource === resource)
   }
 
+  /** Whether the new pods of a workload are starting, or are being tested. */
+  isUpdating(id: string): boolean {
+    return this.#begun.has(id) && runsPods(id) && this.hasReadinessGate(id) && !this.#waiting.has(id)
+  }
+
   hasReadinessGate(resource: string): boolean {
     return [...this.#unfinished].some((one) => one.resource === resource && isReadinessGate(one))
   }
@@ -117,9 +122,8 @@ export class PendingChanges {
     return this.#isAdopted(workload) && this.#updating().some((id) => !this.#held.has(id))
   }
 
-  /** Lists the ids of the workloads whose new pods are starting, or are being tested. */
   #updating(): readonly string[] {
-    return [...this.#begun].filter((id) => runsPods(id) && this.hasReadinessGate(id) && !this.#waiting.has(id))
+    return [...this.#begun].filter((id) => this.isUpdating(id))
   }
 
   /** Lists the unfinished operations, except for gates that only confirm what an interrupted release has completed. Those run last. */

@@ -69,6 +69,31 @@ test.each([
   expect(cluster.started.map((name) => name.split(/[ -]/)[0]).toSorted()).toEqual(tested)
 })
 
+test.each([
+  { readyAfterMs: 3_000, leastMs: 3_000, mostMs: 9_000 },
+  { readyAfterMs: 40_000, leastMs: 9_000, mostMs: 12_000 },
+])('a service with errors that starts in $readyAfterMs ms gets a limited head start', async (times) => {
+  const { readyAfterMs, leastMs, mostMs } = times
+  const cluster = await afterUpdate(
+    ({ component, version, versionOf }) =>
+      (component === 'api' && version === 2) || (component === 'web' && versionOf('api') === 2) ? 500 : 200,
+    {
+      services: { mail: {}, api: {}, web: { ...checked, needs: ['api'] } },
+      bodyOf: (name, version) => (name === 'api' && version === 1 ? { readyAfterMs } : {}),
+    },
+  )
+  expect(await cluster.rollBack(1)).toMatchObject({ state: 'deployed' })
+  const appliedAtMs = (name: string) =>
+    Number(
+      cluster.events.findLast(
+        (one) => one.type === 'operation-finished' && one.kind === 'apply' && one.component === name,
+      )?.atMs,
+    )
+  const waitedMs = appliedAtMs('mail') - appliedAtMs('api')
+  expect(waitedMs).toBeGreaterThanOrEqual(leastMs)
+  expect(waitedMs).toBeLessThanOrEqual(mostMs)
+})
+
 test('a caller that needs the earlier version of its callee is tested again after it', async () => {
   const cluster = await afterUpdate(({ component, version, versionOf }) =>
     component === 'web' && version === 1 && versionOf('api') === 2 ? 500 : 200,

@@ -46,6 +46,8 @@ export interface StartedCheck extends Partial<Disposable> {
   follow?(event: RolloutEvent): void
   /** Whether clients get errors on a route that the plan affects. */
   hasFailingRoute?(): boolean
+  /** Names the services that answered with a server error themselves before the plan, and that a failing route depends on. */
+  faultyServices?(): readonly string[]
   /** Delays an operation while what the check sees speaks against it. */
   before?(operation: AnyOperation, turn: OperationTurn): Promise<void>
   /** Judges the completed plan. `finalState` observes the target once for all checks. */

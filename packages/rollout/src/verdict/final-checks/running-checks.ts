@@ -37,6 +37,10 @@ export class RunningChecks implements Disposable {
     return this.#started.values().some((started) => started.hasFailingRoute?.())
   }
 
+  faultyServices(): readonly string[] {
+    return [...this.#started.values()].flatMap((started) => started.faultyServices?.() ?? [])
+  }
+
   async before(operation: AnyOperation, turn: OperationTurn): Promise<void> {
     for (const started of this.#started.values()) await started.before?.(operation, turn)
   }

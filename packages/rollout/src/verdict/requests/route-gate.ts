@@ -7,7 +7,7 @@ import { failsOften, furtherSamplingMs } from '../../routes/frequent-failures.ts
 import { checkedBalancers } from '../../routes/load-balancers.ts'
 import type { Measurement } from '../../routes/measurement.ts'
 import { routeChangeNotes } from '../../routes/route-changes.ts'
-import { isFailure, remember, works } from '../../routes/route-history.ts'
+import { faultStatuses, isFailure, remember, works } from '../../routes/route-history.ts'
 import { Samples } from '../../routes/samples.ts'
 import type { AskedRoute } from '../../routes/send-request.ts'
 import {
@@ -160,6 +160,15 @@ class RouteGate implements StartedCheck {
       this.#before.results.values().some((asked) => fails(asked) && this.#isAffected(asked)) ||
       this.#sampled.some((id) => this.#samples.since(id, 0).filter(isFailure).length > 1)
     )
+  }
+
+  faultyServices(): readonly string[] {
+    const results = [...this.#before.results.values()]
+    const needed = results.filter(isFailure).flatMap((asked) => this.#reach.dependenciesOf(asked))
+    return results
+      .filter(({ probePort, status = 0 }) => probePort !== undefined && faultStatuses.includes(status))
+      .map(({ component }) => component)
+      .filter((component) => needed.includes(component))
   }
 
   async finish(): Promise<readonly CheckResult[]> {

@@ -2,7 +2,7 @@ import { mayFail } from '@windlass/errors/may-fail'
 import { withDeadline } from '@windlass/facts/clock'
 import { type Baseline, readBaseline, updateBaseline } from '../../gates/baseline-record.ts'
 import { failedChecksOf } from '../../records/failed-checks.ts'
-import { askWithRetries } from '../../routes/ask-routes.ts'
+import { askOnce, retryOnErrors } from '../../routes/ask-routes.ts'
 import { directKeyOf, historyOf, isFailure, type RouteHistory, remember, works } from '../../routes/route-history.ts'
 import type { AskedRoute } from '../../routes/send-request.ts'
 import {
@@ -63,14 +63,22 @@ export async function askRoutesBefore(run: VerifiedRun, ended: AbortSignal): Pro
   if (stage === 'verification') return { tests, results, history: known, broken, workedEarlier }
 
   const context = { ...run, signal: AbortSignal.any([signal, ended]) }
-  const asking = Promise.all(
-    tests.map(async (test) =>
-      results.set(test.id, await askWithRetries(context, test, { observation, history: known })),
-    ),
-  )
+  const responses = new Map<TestRequest, Promise<unknown>>()
+  const answered = new Set<TestRequest>()
+  for (const test of tests) {
+    const send = () => askOnce(context, test, { observation, history: known }).finally(() => answered.add(test))
+    responses.set(
+      test,
+      retryOnErrors(context, send).then((asked) => results.set(test.id, asked)),
+    )
+  }
+  const asking = Promise.all(responses.values())
   // After an interruption, the deadline below ends without having awaited the requests.
   asking.catch(mayFail())
   await (isDeploy(run) ? asking : withDeadline({ clock, ms: hurriedMs, signal, task: () => asking }))
+  // An error that is being repeated may be the outage that decides the order of a rollback.
+  const repeated = [...answered].filter(({ id }) => !results.has(id)).map((test) => responses.get(test))
+  if (repeated.length > 0) await withDeadline({ clock, ms: hurriedMs, signal, task: () => Promise.all(repeated) })
   const asked = [...results.values()]
   // A restore stops the clients of a database first. Their routes worked before that, and must work again afterwards.
   const stopped = routesBeforeChange.filter((id) => stage === 'action' && results.get(id)?.state === 'unserved')
