@@ -148,8 +148,11 @@ export class SimulatedCluster {
       return { ...simulatedResource(placed), component }
     })
     const probe = { kind: 'endpoint-answers', port: 'api', path: '/probe' } as const
-    const gates = [{ kind: 'replicas-ready' } as const, ...(this.#options.gatesProbes ? [probe] : [])]
-    const workloads = resources.map((resource) => ({ ...workload(resource, 2), gates }))
+    const gatesOf = (name: string) => [
+      { kind: 'replicas-ready' } as const,
+      ...(this.#options.gatesProbes && components[name]?.healthPath ? [probe] : []),
+    ]
+    const workloads = resources.map((resource) => ({ ...workload(resource, 2), gates: gatesOf(resource.component) }))
     const quota = { ...simulatedResource({ id: quotaId, body: { ...goodBody, version: release } }), component: 'quota' }
     return { resources: this.#options.hasTightQuota ? [quota, ...resources] : resources, workloads }
   }

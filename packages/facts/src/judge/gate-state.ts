@@ -15,7 +15,8 @@ export const noPeersCondition = 'NoPeers'
 
 /** The facts behind a verdict, small enough for one line. */
 export type GateFacts =
-  | { readonly kind: 'replicas'; readonly replicas: readonly ReplicaFact[] }
+  /** `isTakingOver` says that a new pod serves beside the old one that it will replace. */
+  | { readonly kind: 'replicas'; readonly replicas: readonly ReplicaFact[]; readonly isTakingOver?: true | undefined }
   /** Numbers of replicas. They are only queried once all of them are ready. */
   | { readonly kind: 'endpoint'; readonly ready: number; readonly answering: number; readonly wanted: number }
   | {

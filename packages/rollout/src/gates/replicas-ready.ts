@@ -126,6 +126,8 @@ export function judgeReplicas(options: {
   const isBehind = replicas.some((replica) => replica?.digest !== resource.digest)
   const worst = worstVerdict([...verdicts, ...surplus, ...(isBehind ? judgeWithout(resource, observed) : [])])
   const reason = worst.state === 'pass' ? `${ordinals.length} of ${ordinals.length} replicas are ready` : worst.reason
+  const isSuccessor = ({ ordinal, digest, readiness }: ObservedReplica) =>
+    ordinal >= wanted && digest === resource.digest && readiness.state === 'ready'
   const condition = worst.state === 'fail' ? conditionOf(resource, observed) : undefined
   return {
     state: worst.state,
@@ -135,6 +137,7 @@ export function judgeReplicas(options: {
     facts: {
       kind: 'replicas',
       replicas: replicas.map((replica, index) => replicaFact(resource, replica, ordinals[index] ?? 0)),
+      isTakingOver: (isUpdating && observed.replicas.some(isSuccessor)) || undefined,
     },
   }
 }

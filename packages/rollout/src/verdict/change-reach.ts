@@ -44,6 +44,12 @@ export class ChangeReach {
     )
   }
 
+  /** Returns the reach of the plan without the operations on some components. */
+  without(isLeftOut: (component: string) => boolean): ChangeReach {
+    const operations = this.#plan.operations.filter(({ component }) => !isLeftOut(component))
+    return new ChangeReach({ ...this.#plan, operations }, this.#description, { isDeletion: this.isDeletion })
+  }
+
   /** Whether the plan does anything other than stop replicas. */
   get changesService(): boolean {
     return this.operations.some(({ kind }) => kind !== 'stop-replicas')

@@ -9,6 +9,8 @@ export class ChangeTimeline {
   readonly #programs: ReadonlySet<string>
   readonly #startedAtMs: number
   readonly #finishedAtMs = new Map<string, number>()
+  readonly #begunAtMs = new Map<string, number>()
+  readonly #takeoverAtMs = new Map<string, number>()
   readonly #admittedAtMs = new Map<string, number>()
 
   constructor({ operations, rendered, bystanders }: RunnablePlan, startedAtMs: number) {
@@ -21,6 +23,9 @@ export class ChangeTimeline {
     // The end of an observation is reported as a second end of its gate.
     if (event.type === 'operation-finished' && !this.#finishedAtMs.has(event.operation))
       this.#finishedAtMs.set(event.operation, event.atMs)
+    if (event.type === 'operation-started') this.#begunAtMs.set(event.operation, event.atMs)
+    if (event.type !== 'operation-progress' || event.facts?.kind !== 'replicas' || !event.facts.isTakingOver) return
+    if (!this.#takeoverAtMs.has(event.component)) this.#takeoverAtMs.set(event.component, event.atMs)
   }
 
   /** The number of operations that have finished. */
@@ -30,10 +35,27 @@ export class ChangeTimeline {
 
   /** Returns when the first change of a component's programs was made. Its new replicas may still have been starting. */
   changedAtMs(component: string): number | undefined {
-    const times = this.#operations
-      .filter((one) => one.component === component && one.kind !== 'gate' && this.#programs.has(one.resource))
-      .flatMap(({ id }) => this.#finishedAtMs.get(id) ?? [])
+    const times = this.#changesOf(component).flatMap(({ id }) => this.#finishedAtMs.get(id) ?? [])
     return times.length === 0 ? undefined : Math.min(...times)
+  }
+
+  /** Whether the plan has yet to change a component's programs, and had not even reached them at `atMs`. */
+  isStillAhead(component: string, atMs: number): boolean {
+    const changes = this.#changesOf(component)
+    const isAhead = ({ id }: AnyOperation) =>
+      !this.#finishedAtMs.has(id) && (this.#begunAtMs.get(id) ?? Number.POSITIVE_INFINITY) > atMs
+    return changes.length > 0 && changes.every(isAhead)
+  }
+
+  /** Returns when the first new pod of a Deployment was seen to serve beside the old ones. */
+  takeoverAtMs(component: string): number | undefined {
+    return this.#takeoverAtMs.get(component)
+  }
+
+  #changesOf(component: string): readonly AnyOperation[] {
+    return this.#operations.filter(
+      (one) => one.component === component && one.kind !== 'gate' && this.#programs.has(one.resource),
+    )
   }
 
   /** Records that the first new replica of a service has got clients, while old ones still run. */

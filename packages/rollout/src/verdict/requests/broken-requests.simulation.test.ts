@@ -45,6 +45,19 @@ test('a release goes no further than the backend of a broken check, and blames w
   expect(JSON.stringify(result)).not.toContain('patienceSeconds`')
 })
 
+test('a later service without a probe does not excuse errors that began before its restart', async () => {
+  const unprobed = { sessions: { ...services.sessions, healthPath: undefined } }
+  const { result, updated, brokenMs } = await release(hasNewAuth, unprobed)
+  expect([result, updated]).toMatchObject([{ state: 'rolled-back' }, ['auth', 'gateway']])
+  expect(brokenMs).toBeLessThan(2 * patienceMs)
+})
+
+test('services that changed at the same moment are all named, and the nearest gives the log', async () => {
+  const { result } = await release(hasNewAuth, { sessions: { phase: 'core' } }, ['gateway'])
+  const what = expect.stringContaining('since auth or sessions was changed')
+  expect(result).toMatchObject({ state: 'rolled-back', verdict: { cause: { component: 'auth', what } } })
+})
+
 test('behind an unchanged proxy, nothing else is replaced', async () => {
   const { result, updated } = await release(hasNewAuth, {}, ['gateway'])
   expect([result, updated]).toMatchObject([

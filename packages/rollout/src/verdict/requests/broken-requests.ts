@@ -14,7 +14,7 @@ import type { ChangeReach } from '../change-reach.ts'
 import type { ChangeTimeline } from '../change-timeline.ts'
 import { decideOn } from '../decision/circumstances.ts'
 import { descriptionOf, type VerifiedRun, wrongResponsesMsOf } from '../verified-run.ts'
-import { curesOf } from './cures.ts'
+import { curesOf, reachAtBreakage } from './cures.ts'
 import { blamesNewVersion, leastLastingFailures } from './route-rules.ts'
 import type { RoutesBefore } from './routes-before.ts'
 import { leastRoundMs, roundMs } from './test-client.ts'
@@ -110,8 +110,10 @@ export class BrokenRequests {
       const sinceMs = works(earlier) ? firstWrongAtMs(samples.of(id, 0)) : undefined
       const results = sinceMs === undefined ? [] : samples.conclusive(id, sinceMs)
       const asked = results.findLast(isWrongResponse)
-      if (sinceMs === undefined || asked === undefined || !blamesNewVersion(asked, earlier, reach)) continue
-      const cures = curesOf(run, { asked, sinceMs, reach, timeline })
+      if (sinceMs === undefined || asked === undefined) continue
+      const breakage = { asked, sinceMs, reach, timeline }
+      if (!blamesNewVersion(asked, earlier, reachAtBreakage(breakage))) continue
+      const cures = curesOf(run, breakage)
       if (cures === undefined) continue
       const isLasting = results.length >= leastLastingFailures && !results.slice(-leastLastingFailures).some(works)
       const readyAtMs = timeline.readyAtMs(cures)

@@ -16,6 +16,11 @@ export interface Breakage {
   readonly timeline: ChangeTimeline
 }
 
+/** A gate sees a new pod serve within this time. */
+const noticeMs = 2_000
+/** A program without a probe gets this long to start. */
+const slowStartMs = 60_000
+
 const programKinds: readonly (string | undefined)[] = ['service', 'compose', 'chart', 'manifests']
 
 /**
@@ -40,6 +45,13 @@ export function curesOf(run: VerifiedRun, breakage: Breakage): readonly string[]
   return [...new Set([...asked.backends, ...behindProxy, ...announced])]
 }
 
+/** Returns the reach of the changes whose slow start may explain the wrong responses: neither those still to come, nor those long past. */
+export function reachAtBreakage({ sinceMs, reach, timeline }: Breakage): ChangeReach {
+  const isLongPast = (name: string) =>
+    timeline.changedAtMs(name) !== undefined && (timeline.readyAtMs([name]) ?? sinceMs) + slowStartMs < sinceMs
+  return reach.without((name) => timeline.isStillAhead(name, sinceMs) || isLongPast(name))
+}
+
 /** Whether the change of a component may leave old versions unable to use their data, as a migration or a new password does. */
 function changesData(run: VerifiedRun, name: string): boolean {
   const release = { rendered: run.plan.rendered, description: descriptionOf(run) }
@@ -51,18 +63,22 @@ function changesData(run: VerifiedRun, name: string): boolean {
 }
 
 /**
- * Names the program on a request's way that changed last before it began to fail. Of several that were being replaced at that moment,
- * the one that the others call is chosen: their new versions were tested against its old one. Pure.
+ * Names the programs on a request's way that changed last before it began to fail, the nearest first. Of several that were being
+ * replaced at that moment, one that calls another is left out: its new version was tested against that one's old version. Pure.
  */
-export function lastChangedBefore(run: VerifiedRun, { asked, sinceMs, reach, timeline }: Breakage): string | undefined {
+export function lastChangedBefore(run: VerifiedRun, { asked, sinceMs, reach, timeline }: Breakage): readonly string[] {
   const { components } = storedStack(descriptionOf(run))
   const isProgram = (name: string) =>
     programKinds.includes(components[name]?.kind) &&
     workloadsOf(run.plan.rendered).some(({ component, isJob }) => component === name && !isJob)
   const endOf = (name: string) => Math.min(sinceMs, timeline.readyAtMs([name]) ?? sinceMs)
-  const depthOf = (name: string) => reach.dependenciesOf({ component: name, backends: [name] }).length
-  return reach
+  const reaches = (name: string, other: string) =>
+    reach.dependenciesOf({ component: name, backends: [name] }).includes(other)
+  const changed = reach
     .dependenciesOf(asked)
     .filter((name) => isProgram(name) && (timeline.changedAtMs(name) ?? Number.POSITIVE_INFINITY) <= sinceMs)
-    .toSorted((one, other) => endOf(other) - endOf(one) || depthOf(one) - depthOf(other))[0]
+    .filter((name) => (timeline.takeoverAtMs(name) ?? 0) <= sinceMs + noticeMs)
+  const lastEndMs = Math.max(...changed.map(endOf))
+  const last = changed.filter((name) => endOf(name) === lastEndMs)
+  return last.filter((name) => !last.some((other) => reaches(name, other) && !reaches(other, name)))
 }

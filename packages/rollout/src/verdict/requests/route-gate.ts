@@ -372,9 +372,10 @@ class RouteGate implements StartedCheck {
     const fault = this.#faultOf(course)
     if (fault) {
       const hadPatience = isDeploy(this.#run) && isWrongResponse(last) && course.before && works(course.before)
-      const component = (hadPatience && this.#patience.culpritOf(last, this.#reach)) || fault.component
+      const suspects = hadPatience ? this.#patience.suspectsOf(last, this.#reach) : []
+      const [component = fault.component] = suspects
       const isOwn = component === fault.component
-      const detail = isOwn ? last.facts : `${last.facts} since ${component} was changed`
+      const detail = isOwn ? last.facts : `${last.facts} since ${suspects.join(' or ')} was changed`
       const failure = { cause: 'gate-failed', component, detail, atMs: this.#run.clock.nowMs() } as const
       const hint = hadPatience && isOwn ? patienceHint : undefined
       return [{ state: 'failed', name: last.name, fault, failure: { ...failure, hint, ordinals: [] } }]

@@ -5,7 +5,7 @@ import { patienceMsOf } from '../../run/deadlines.ts'
 import type { ChangeReach } from '../change-reach.ts'
 import type { ChangeTimeline } from '../change-timeline.ts'
 import { type VerifiedRun, wrongResponsesMsOf } from '../verified-run.ts'
-import { type Breakage, curesOf, lastChangedBefore } from './cures.ts'
+import { type Breakage, curesOf, lastChangedBefore, reachAtBreakage } from './cures.ts'
 import { blamesNewVersion, type RouteCourse, startingMs } from './route-rules.ts'
 import { firstWrongAtMs, isWrongResponse } from './wrong-responses.ts'
 
@@ -43,15 +43,17 @@ export class RoutePatience {
 
   /** Returns the failures of a route whose patience has ended while the plan still runs. */
   lastingFailures({ last, before, reach }: Case): readonly AskedRoute[] | undefined {
-    const sinceMs = blamesNewVersion(last, before, reach) ? this.#wrongSinceMs(last, reach) : undefined
+    const breakage = this.#breakageOf(last, reach)
+    const isBlamed = breakage && blamesNewVersion(last, before, reachAtBreakage(breakage))
+    const sinceMs = isBlamed ? this.#wrongSinceMs(last, reach) : undefined
     if (sinceMs === undefined || this.#run.clock.nowMs() < sinceMs + wrongResponsesMsOf(this.#run)) return undefined
     return this.#samples.since(last.id, sinceMs).filter(isFailure)
   }
 
-  /** Names the component that changed last before a route's first wrong response. */
-  culpritOf(last: AskedRoute, reach: ChangeReach): string | undefined {
+  /** Names the components that changed last before a route's first wrong response. */
+  suspectsOf(last: AskedRoute, reach: ChangeReach): readonly string[] {
     const breakage = this.#breakageOf(last, reach)
-    return breakage && lastChangedBefore(this.#run, breakage)
+    return breakage ? lastChangedBefore(this.#run, breakage) : []
   }
 
   /** Returns the time of a route's first wrong response since it last worked, and since all that may cure it has been ready. */
