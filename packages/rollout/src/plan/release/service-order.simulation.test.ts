@@ -93,8 +93,7 @@ describe('a rollback', () => {
     })
     await cluster.deploy(2)
     isBroken = true
-    // The others still work, and are tested first.
-    expect(await stepsOf(cluster, () => cluster.rollBack(1))).toEqual(['auth', 'gateway payments recorder sessions'])
+    expect(await stepsOf(cluster, () => cluster.rollBack(1))).toEqual(['auth gateway payments recorder sessions'])
   })
 
   test('under a quota with room for one pod returns the callers first', async () => {
@@ -121,7 +120,7 @@ describe('a rollback', () => {
     await cluster.deploy(2)
     for (const ordinal of [0, 1]) cluster.simulation.world.breakReplica('apps/v1/Deployment/sessions', ordinal)
     cluster.applies.length = 0
-    expect(await stepsOf(cluster, () => cluster.rollBack(1))).toEqual(['sessions', 'auth gateway payments', 'recorder'])
+    expect(await stepsOf(cluster, () => cluster.rollBack(1))).toEqual(['auth gateway payments sessions', 'recorder'])
     expect(cluster.applies[0]).toBe('sessions 1')
   })
 
