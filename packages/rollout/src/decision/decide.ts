@@ -27,6 +27,8 @@ export interface Circumstances extends UndoRisks {
   readonly replacedInPlace?: string | undefined
   /** Whether the release only restarts nodes, for edits of the settings in their data. */
   readonly onlyAppliesEdits?: boolean | undefined
+  /** This component, which is not at fault, serves from a copy of its data to which the release has switched it. */
+  readonly movedData?: string | undefined
   readonly isMigrating?: boolean | undefined
   readonly isPastHalt?: boolean | undefined
   /** The nodes of this chain may have blocks under their new genesis, and would then not start with the old one. */
@@ -98,6 +100,7 @@ const because = {
   inPlace: ({ replacedInPlace: name }: Case) =>
     name &&
     `the program of ${name} was replaced in place, so a rollback would start it again. To go back, install the former one`,
+  moved: (it: Case) => it.movedData && `${it.movedData} would return to an earlier copy of its data`,
   edits: 'it only applies edited files, which no rollback restores',
   node: (it: Case) => it.node && `it has changed the nodes of ${it.node}`,
   signer: (it: Case) => it.signer && `it has changed the signer ${it.signer}`,
@@ -129,6 +132,7 @@ export const decisionTable: readonly Row[] = [
   stop('noBetter', 'A replica or a job fails, but another service passes a test request that its old version has begun to fail', (it) => it.component !== it.outdated?.component && because.outdated(it)),
   stop('harm', 'A hook fails after a migration in a post-upgrade hook', because.late),
   stop('harm', 'A node of Windlass may have blocks under its new genesis that the old one contradicts', because.fork),
+  stop('harm', 'The release has switched another component to a copy of its data, which already serves', because.moved),
   stop('harm', 'A replica may still be migrating its data', (it) => it.isMigrating),
   stop('noWayBack', 'The release upgrades a chain at its halt height', (it) => it.isPastHalt),
   stop('noWayBack', 'The release changes only installed programs that were replaced in place', because.inPlace),

@@ -214,3 +214,33 @@ test('a failed request does not hide a migration', async () => {
   target.observe = (options) => (options.isQuick ? Promise.reject(new Error('timed out')) : observe(options))
   await expect(deploy([db], rollback)).rejects.toMatchObject({ code: 'ROLLOUT_MIGRATING' })
 })
+
+describe('a database that was moved to a copy of its data', () => {
+  const [onOld, onCopy] = [
+    { name: 'db', volume: 'rows' },
+    { name: 'db', volume: 'copy' },
+  ]
+  const api = { name: 'api' }
+  /** Another workload has filled the copy. */
+  async function withCopy() {
+    const stack = await running(onOld, api, { name: 'copier', volume: 'copy' })
+    await stack.deploy([onOld, api])
+    return stack
+  }
+
+  test('returns to the earlier copy only with a consent', async () => {
+    const { deploy } = await withCopy()
+    expect(await deploy([onCopy, api])).toMatchObject({ state: 'deployed' })
+    await expect(deploy([onOld, api], rollback)).rejects.toThrow(/db would return to its earlier data in .* rows/)
+    const consents = new Set(['new-data'])
+    expect(await deploy([onOld, api], { ...rollback, consents })).toMatchObject({ state: 'deployed' })
+  })
+
+  test.each([
+    ['stays there if another service fails', [onCopy, { ...api, behaviour: 'crash' }], 'failed'],
+    ['is rolled back if it fails itself', [{ ...onCopy, behaviour: 'crash' }, api], 'rolled-back'],
+  ])('%s', async (_, programs, state) => {
+    const { deploy } = await withCopy()
+    expect(await deploy(programs as Program[])).toMatchObject({ state })
+  })
+})

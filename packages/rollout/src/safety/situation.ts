@@ -43,7 +43,7 @@ export interface Situation {
   readonly pods: readonly RunningPod[]
   /** The state of the data of each claim, by claim id. */
   readonly data: ReadonlyMap<string, DataState>
-  /** What a deploy must not start unless the user accepts new data. Rollbacks get only warnings, and actions have none. */
+  /** What a release must not start unless the user accepts new data. Actions have none. */
   readonly emptyStarts?: readonly EmptyStart[] | undefined
   readonly migrations?: readonly LeftMigration[] | undefined
   /** The nodes' responses by resource id, for chains where readiness alone does not show which nodes the quorum needs. */

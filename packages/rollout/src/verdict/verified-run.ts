@@ -28,6 +28,8 @@ export interface ObserveSettings {
 interface WayBack {
   readonly destination: Release | undefined
   readonly obstacles: Pick<Circumstances, 'isPastHalt' | 'followsRestore' | 'onlyResumes' | 'isRollbackOff'>
+  /** The ids of the workloads that the release switches to a copy of their data. */
+  readonly movedWorkloads?: readonly string[] | undefined
 }
 
 /** A plan to run, with the facts that its final checks need. */

@@ -26,7 +26,7 @@ export const consentOptions: Readonly<Record<Consent, readonly [flag: string, de
 
 const ofRestarts: readonly Consent[] = ['double-signing', 'quorum-loss', 'abandon-migration', 'missed-proposal']
 const ofReleases: readonly Consent[] = [...ofRestarts, 'start-stopped', 'consensus-risk', 'conflicts']
-const ofRollbacks: readonly Consent[] = [...ofReleases, 'cancel-upgrade', 'migrated-data']
+const ofRollbacks: readonly Consent[] = [...ofReleases, 'cancel-upgrade', 'migrated-data', 'new-data']
 const ofDeploys: readonly Consent[] = [
   ...ofReleases,
   'cancel-upgrade',

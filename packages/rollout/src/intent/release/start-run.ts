@@ -15,6 +15,7 @@ import { recordMissedHalts } from '../../records/missed-halts.ts'
 import { type Release, recordName } from '../../records/release.ts'
 import { forgetRestoredJobs } from '../../records/restored-jobs.ts'
 import { Migrations } from '../../run/migrations.ts'
+import { findDataMoves } from '../../safety/data/data-moves.ts'
 import { haltAfter } from '../../safety/release/halt-rules.ts'
 import { backUpInRelease } from './data/backup-steps.ts'
 import { fallbackRelease, stoppedFallback } from './fallback-release.ts'
@@ -85,6 +86,7 @@ export async function recordRelease(
       onlyResumes: fallback?.isContinued,
       isRollbackOff: options.rollbackOnFailure === false || plan.ends === 'applied',
     },
+    movedWorkloads: findDataMoves(draft.situation, plan.rendered).map(({ holder }) => holder.resource),
     journal: new Journal({ ...locked, release: release.number }),
     migrations: new Migrations(release, good, before),
     removals: lastRemovals(plan, before),
@@ -109,7 +111,7 @@ export function settingsOf(run: ReleaseRun): RunSettings {
     journal: facts.following(run.journal),
     backUp: backUpInRelease,
     facts,
-    wayBack: { destination: fallback?.release, obstacles: run.obstacles },
+    wayBack: { destination: fallback?.release, obstacles: run.obstacles, movedWorkloads: run.movedWorkloads },
     migrations: run.migrations,
     timeoutMs: run.timeoutMs,
     // When a stopped release is started again, one failure must not keep the other components from starting.

@@ -42,9 +42,25 @@ async function circumstancesOf(run: VerifiedRun, fault: Fault): Promise<Circumst
     outdated: [...outdated].map(([component, request]) => ({ component, request }))[0],
     lateMigration: lateMigrationBefore(run, fault),
     chainPastNewFork: await chainPastNewFork(run),
+    movedData: await movedData(run, fault),
     replacedInPlace: replacedInPlace(run, operations),
     onlyAppliesEdits: onlyAppliesEdits(operations),
   }
+}
+
+/** Names a component that serves from the place to which the release has moved its data, unless that one is at fault. */
+async function movedData(run: VerifiedRun, fault: Fault): Promise<string | undefined> {
+  const { target, plan, wayBack, signal, lost = signal } = run
+  const moved = plan.rendered.resources.filter(
+    ({ id, component }) =>
+      wayBack?.movedWorkloads?.includes(id) && (fault.resource ? id !== fault.resource : component !== fault.component),
+  )
+  if (moved.length === 0) return undefined
+  const observation = await target.observe({ isQuick: true, signal: lost }).catch(mayFail())
+  const replicasOf = (id: string) => observation?.resources.find((one) => one.id === id)?.replicas ?? []
+  return moved.find(
+    ({ id, digest }) => !observation || replicasOf(id).some((one) => one.digest === digest && serves(one)),
+  )?.component
 }
 
 /** Only the restart for an edit has a difference of its own. */
