@@ -292,6 +292,47 @@ test('a service may drop a named volume only while that is empty', async () => {
   expect(await windlass('plan')).toMatch(/^1 .*api would have no volume at \/cache/s)
 })
 
+test('no rollback returns a service to the volume from which its data was moved', async () => {
+  await using place = await Place.make()
+  const { docker, project } = engineOf(place)
+  const { windlass } = programProject(place)
+  const describe = (mount: string, others: object = {}) => {
+    const services = { db: { ...service, volumes: [mount] }, ...others }
+    place.write('compose.yaml', JSON.stringify({ services, volumes: { data: {} } }))
+  }
+  const inDatabase = (script: string) => docker('exec', `${project}-db-1`, 'sh', '-c', script)
+  describe('data:/data')
+  await place.done(['up', '--detach', '--boot=false'])
+  inDatabase('echo old >/data/rows')
+  place.write('copy/rows', 'copied')
+
+  describe('./copy:/data', { api: { ...service, command: ['false'], depends_on: ['db'] } })
+  expect(await windlass('deploy')).toMatch(/^1 .*db would return to an earlier copy of its data/s)
+  expect(inDatabase('cat /data/rows')).toBe('copied')
+  describe('./copy:/data')
+  expect(await windlass('deploy')).toMatch(/^0 /)
+  expect(await windlass('rollback')).toMatch(/^1 .*db would return to its earlier data.*--accept-new-data/s)
+  expect(inDatabase('cat /data/rows')).toBe('copied')
+  expect(await windlass('rollback --accept-new-data')).toMatch(/^0 /)
+  expect(inDatabase('cat /data/rows')).toBe('old')
+})
+
+test('a rollback is refused for an edit that compose has applied, with advice that undoes it', async () => {
+  await using place = await Place.make()
+  using shop = startShop(place)
+  await shop.takeOver()
+  const working = place.read('compose.yaml')
+  const edited = JSON.parse(working)
+  edited.services.api.environment = { BROKEN: 'yes' }
+  place.write('compose.yaml', JSON.stringify(edited))
+  shop.compose('up', '--detach')
+  await expect.poll(() => shop.windlass('status')).toContain('compose has replaced the containers of api')
+  expect(await shop.windlass('rollback')).toMatch(/^1 .*No rollback changes what compose runs.*`windlass up`/s)
+  place.write('compose.yaml', working)
+  await place.done(['up', '--detach', '--yes', '--boot=false'])
+  expect(shop.inside('api', 'echo "[$BROKEN]"')).toBe('[]')
+})
+
 test('an old container stays if no successor mounts its volume', async () => {
   await using place = await Place.make()
   using shop = startShop(place)
