@@ -96,4 +96,40 @@ test('a chart among several is deployed and rolled back alone, also beside a can
   await place.ends(0, 'rollback', '--component', 'shop')
   expect(await versions()).toBe('1 1')
   expect(await kubectl(place.namespace, 'get', 'deployment/shop', '-o', 'jsonpath={.spec.replicas}')).toBe('2')
+
+  // A deploy has ended the scaling by hand, so a rollback to the release that had kept it does not bring it back.
+  write(1, 3)
+  await place.ends(0, 'deploy', '--component', 'shop')
+  await place.ends(0, 'rollback', '--component', 'shop')
+  expect(await versions()).toBe('1 1')
+  expect(await kubectl(place.namespace, 'get', 'deployment/shop', '-o', 'jsonpath={.spec.replicas}')).toBe('1')
+})
+
+test('a deploy that only repeats a password which kubectl has set does not fail', async () => {
+  const app = (password: string) => ({ kind: 'chart', chart: './chart', values: { version: 1, password } })
+  await using place = await CommandPlace.make({
+    stack: { components: { app: app('first') } },
+    settings: { rules: { podSecurity: 'unchanged', defaultDeny: false, quota: false, limits: false } },
+  })
+  const secret =
+    'apiVersion: v1\nkind: Secret\nmetadata: { name: db }\ndata: { password: {{ b64enc .Values.password }} }\n'
+  mkdirSync(join(place.directory, 'chart/templates'), { recursive: true })
+  writeFileSync(join(place.directory, 'chart/Chart.yaml'), 'apiVersion: v2\nname: app\nversion: 1.0.0\n')
+  writeFileSync(
+    join(place.directory, 'chart/templates/app.yaml'),
+    `${template}          envFrom: [{ secretRef: { name: db } }]\n---\n${secret}`,
+  )
+  await place.ends(0, 'deploy')
+  await kubectl(
+    place.namespace,
+    'patch',
+    'secret/db',
+    '--patch',
+    JSON.stringify({ stringData: { password: 'second' } }),
+  )
+  place.write({ app: app('second') })
+  await place.ends(0, 'deploy')
+  await place.ends(0, 'restart')
+  place.write({ app: app('third') })
+  expect((await place.ends(1, 'deploy', '--force-conflicts')).stdout).toContain('Secret db has changed since the start')
 })

@@ -12,11 +12,13 @@ import type { RollbackChoice } from '../records/rollback-destination.ts'
 /** Knows the Deployments that were scaled outside Windlass, as with `kubectl scale`. One that may sign, or has no pod, does not count. */
 export class ReplicasByHand {
   readonly #observation: RollbackChoice['observation']
+  readonly #releases: RollbackChoice['releases']
   readonly #present: DescribedRelease | undefined
   readonly #deployments: readonly Resource[]
 
   constructor({ releases, observation }: RollbackChoice) {
     this.#observation = observation
+    this.#releases = releases
     this.#present = observation && presentRelease(releases, observation)
     this.#deployments = this.#present ? keylessDeployments(this.#present) : []
   }
@@ -28,13 +30,15 @@ export class ReplicasByHand {
     return deployments.length === 1 ? this.#replicasOf(deployments[0]) : undefined
   }
 
-  /** Gives a Deployment of a chart or of manifests the replicas that were set by hand. */
+  /** Gives a Deployment of a chart or of manifests the replicas that were set by hand, or else those of its files. */
   inManifest(resource: Resource): Resource {
     const { id, component } = resource
     if (!['chart', 'manifests'].includes(this.#settingsOf(component)?.kind ?? '')) return resource
-    const replicas = this.#replicasOf(this.#deployments.find((one) => one.id === id && one.component === component))
-    const described = scalingOf(resource.body).replicas
-    if (replicas === undefined || described === undefined || replicas === described) return resource
+    const present = this.#deployments.find((one) => one.id === id && one.component === component)
+    const replicas =
+      this.#replicasOf(present, present && this.#replicasInFiles(present)) ?? this.#replicasInFiles(resource)
+    const stored = scalingOf(resource.body).replicas
+    if (replicas === undefined || stored === undefined || replicas === stored) return resource
     const object = objectBody(resource.body)
     const body = { ...object, spec: { ...object.spec, replicas } }
     return { ...resource, body, digest: digestOf(body) }
@@ -52,8 +56,17 @@ export class ReplicasByHand {
     return storedStack(this.#present?.description).components[name]
   }
 
-  #replicasOf(deployment: Resource | undefined): number | undefined {
-    const described = deployment && scalingOf(deployment.body).replicas
+  /** The release of a rollback stores the replicas that it has kept, so this follows it to its destination. */
+  #replicasInFiles({ id, digest, body }: Resource): number | undefined {
+    const origin = this.#releases.find(({ rendered }) =>
+      rendered.resources.some((one) => one.id === id && one.digest === digest),
+    )
+    const to = origin?.intent.kind === 'rollback' ? origin.intent.to : undefined
+    const source = this.#releases.find(({ number }) => number === to)?.rendered.resources.find((one) => one.id === id)
+    return source ? this.#replicasInFiles(source) : scalingOf(body).replicas
+  }
+
+  #replicasOf(deployment: Resource | undefined, described = deployment && scalingOf(deployment.body).replicas) {
     const desired = this.#observation?.resources.find(({ id }) => id === deployment?.id)?.desiredReplicas
     return described !== undefined && desired && desired !== described ? desired : undefined
   }

@@ -1,6 +1,6 @@
 import type { Unverified } from '@windlass/facts/gate-state'
 import { hasDoppelganger } from '@windlass/target/condition'
-import { isPodField } from '@windlass/target/object-fields'
+import { isPodField, isValueField } from '@windlass/target/object-fields'
 import type { Observation, ObservedReplica, ObservedResource } from '@windlass/target/observation'
 import { readsSettings, readsSettingsOnlyAtStart, requiredKeys } from '@windlass/target/pod-traits'
 import type { Rendered, Resource } from '@windlass/target/resource'
@@ -188,6 +188,8 @@ function unreadSettings(
   const readers = rendered.resources.filter(
     (one) => isPodController(one.id) && readsSettings(one, operation.resource, changedKeys(operation)),
   )
+  // The files may only have caught up with a value that kubectl had set before.
+  const changesLiveValues = operation.difference.some(({ path }) => isValueField(path))
   const isRemoved = (key: string) =>
     operation.difference.some(({ path, from, to }) => path === `data.${key}` && from !== undefined && to === undefined)
   return readers.flatMap((reader): Unverified[] => {
@@ -204,7 +206,8 @@ function unreadSettings(
     const what = `${kind} ${name} has changed since the start of ${names.join(', ')}`
     const command = `windlass restart ${commandNameOf({ id, component }, rendered.resources)}`
     // A mounted file is updated in a running pod, whose program may read it again.
-    const isHarm = readsSettingsOnlyAtStart(reader, operation.resource, changedKeys(operation)) || undefined
+    const isHarm =
+      (changesLiveValues && readsSettingsOnlyAtStart(reader, operation.resource, changedKeys(operation))) || undefined
     return [{ what, command, kind: 'unread-settings', pods: names, isHarm, ...about }]
   })
 }
