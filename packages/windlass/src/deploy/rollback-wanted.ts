@@ -61,7 +61,7 @@ async function refuseBesideCompose(
     'ROLLOUT_NO_DESTINATION',
     `No rollback changes what compose runs: ${replacementText(replaced)}.`,
     {
-      hint: 'Nothing was changed. Undo your edits of the compose files, and run `windlass up`. Other components go back with --component.',
+      hint: 'Nothing was changed. Undo your edits of the compose files, and run `windlass up`.',
     },
   )
 }

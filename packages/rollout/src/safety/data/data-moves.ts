@@ -51,7 +51,7 @@ export function findStaleStarts(situation: Situation, rendered: Rendered): reado
     .map(({ holder, from, to }) => ({
       holder,
       why: `${holder.name} would return to its earlier data in ${claimsInWords(to)}, without what it has written to ${claimsInWords(from)}`,
-      remedy: 'Roll the other components back with --component, or deploy the earlier version with the present mount.',
+      remedy: 'Deploy the earlier version with the present mount.',
       isHarmless: false,
     }))
 }
