@@ -127,6 +127,7 @@ export const suites: readonly Suite[] = [
       'packages/local/src/{code,state,supervisor}',
       'packages/render/src/processes',
       'packages/chain/src/consensus',
+      'packages/rollout/src/change/outdated-watcher.ts',
     ],
     project: 'released',
     tests: ['test/released/{previous-signer,upgrade}'],

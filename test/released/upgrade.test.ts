@@ -2,7 +2,7 @@ import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { parseDocument } from 'yaml'
+import { parseDocument, stringify } from 'yaml'
 import { runProgram } from '../../bench/measure/run-program.ts'
 import { programOf } from '../../bench/measure/version.ts'
 import { replicaProcesses } from '../support/harness/home-processes.ts'
@@ -16,6 +16,12 @@ require('node:http')
   .createServer((_, response) => response.end(process.env.VERSION + ': ' + readFileSync(process.env.WINDLASS_DATA_DIR + '/note')))
   .listen(${port}, '127.0.0.1')
 `
+
+/** Returns a function that runs the command of the previous release. */
+function previousIn({ directory }: ReleasedProject) {
+  const program = programOf({ name: 'previous', root }, 'windlass')
+  return (...words: string[]) => runProgram({ command: process.execPath, args: [program, ...words], directory })
+}
 
 /** Adds a watcher and a service with a backup to a template. Removes the components that need a container engine. */
 function completeTemplate(project: ReleasedProject, version: string, copies: string): void {
@@ -44,9 +50,7 @@ test.for(['local', 'programs', 'cometbft'])(
     // Inside the project, a backup would change the files that the web server of `programs` is built from.
     using copies = mkdtempDisposableSync(join(tmpdir(), 'windlass-copies-'))
     await using project = new ReleasedProject()
-    const program = programOf({ name: 'previous', root }, 'windlass')
-    const previous = (...words: string[]) =>
-      runProgram({ command: process.execPath, args: [program, ...words], directory: project.directory })
+    const previous = previousIn(project)
     const processes = () => replicaProcesses(project.path('.windlass'))
     const served = async () => (await fetch(`http://127.0.0.1:${port}`)).text()
     const note = project.path('.windlass/data/notes-0/note')
@@ -58,8 +62,9 @@ test.for(['local', 'programs', 'cometbft'])(
     writeFileSync(note, 'saved')
     await previous('backup', 'notes')
     writeFileSync(note, 'edited')
-    // The watcher restarts once, if it begins to read a detector.
-    const before = { ...processes(), 'watcher-0': expect.any(Number) }
+    // The watcher restarts, because it could not read the releases of this version.
+    const { 'watcher-0': oldWatcher, ...others } = processes()
+    const before = { ...others, 'watcher-0': expect.not.toBeOneOf([oldWatcher, undefined]) }
     expect(before).toHaveProperty('node-0')
 
     await project.done('deploy')
@@ -74,5 +79,30 @@ test.for(['local', 'programs', 'cometbft'])(
     await project.done('restore', 'notes', '--yes')
     expect(await served()).toBe('old: saved')
     expect(processes()).toEqual({ ...before, 'notes-0': expect.any(Number) })
+    expect(await project.done('status')).not.toContain('blind')
   },
 )
+
+test('a rollback as the first change replaces the watcher of the previous release, and nothing else', async ({
+  skip,
+}) => {
+  skip(root === '', 'PREVIOUS_RELEASE names no directory of scripts/ci/build-previous.ts')
+  await using project = new ReleasedProject()
+  const previous = previousIn(project)
+  for (const version of ['1', '2']) {
+    const idle = { kind: 'service', run: ['sleep', '600'] }
+    const components = { kept: idle, changed: { ...idle, env: { VERSION: version } }, watcher: { kind: 'watcher' } }
+    writeFileSync(project.path('windlass.yaml'), stringify({ name: 'shop', components }))
+    await previous('up', '--detach')
+  }
+  const before = replicaProcesses(project.path('.windlass'))
+  // It can still read the history, so this would be a false alarm.
+  expect(await project.done('status')).not.toContain('blind')
+
+  const { stdout, stderr } = await project.run('rollback', '--yes')
+  expect(stdout + stderr).toContain('watcher restarts first')
+  expect(stdout + stderr).not.toContain('blind')
+  const after = replicaProcesses(project.path('.windlass'))
+  expect(Object.keys(after).filter((name) => after[name] === before[name])).toEqual(['kept-0'])
+  await expect.poll(() => project.done('events'), { timeout: 60_000 }).toMatch(/[Rr]elease 3/)
+})

@@ -8,7 +8,7 @@ const leastLagBlocks = 5
 const leastStallSeconds = 60
 
 /** Lists the settings `follows` of a stack, by the name of their workload. */
-export function followersIn({ components }: Stack): ReadonlyMap<string, Follows> {
+function followersIn({ components }: Stack): ReadonlyMap<string, Follows> {
   const followers = new Map<string, Follows>()
   for (const [name, component] of Object.entries(components)) {
     if (component.kind === 'service' && component.follows) followers.set(name, component.follows)

@@ -188,4 +188,8 @@ export const rolloutErrors = {
     'A signer has its new data, but its previous data had no last vote, or one that was reset. It stays stopped until',
     'you [put the vote back](concepts/keys.md#the-last-vote) and run `windlass start`.',
   ],
+  ROLLOUT_WATCHER_OUTDATED: [
+    'The watcher runs an earlier version of Windlass, and would be blind after this deploy. Windlass could not',
+    '[replace it](upgrading.md), so it made no release. A rollback, a stop and a restore still work.',
+  ],
 }

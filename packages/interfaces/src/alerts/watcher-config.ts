@@ -12,8 +12,11 @@ const receiverSchema = z.discriminatedUnion('kind', [
 
 export type ReceiverConfig = z.infer<typeof receiverSchema>
 
-/** Settings that the watcher reads at start. What runs is not among them: it reads that from the release. */
-export const watcherConfigSchema = z.strictObject({
+/**
+ * Settings that the watcher reads at start. What runs is not among them: it reads that from the release. Unknown keys are ignored,
+ * because a rollback gives it the settings of any stored release.
+ */
+export const watcherConfigSchema = z.object({
   name: z.string().default('watcher'),
   dataDir: z.string(),
   listenHost: z.string().default('127.0.0.1'),
@@ -40,12 +43,10 @@ export const watcherConfigSchema = z.strictObject({
   logins: z.array(z.strictObject({ source: z.string(), secretFile: z.string() })),
   /** Backups have a `schedule` where the watcher takes them itself. */
   backups: z.array(
-    z.strictObject({
+    z.object({
       component: z.string(),
       recoveryPointHours: z.number(),
       schedule: z.string().optional(),
-      /** Setting this restarts the watcher, which may still run a version that knows no dumps. */
-      isDump: z.boolean().optional(),
     }),
   ),
   certificates: z.array(z.strictObject({ component: z.string(), host: z.string(), port: tcpPortSchema })),
@@ -57,8 +58,6 @@ export const watcherConfigSchema = z.strictObject({
   ownAlerts: z.array(z.string()).optional(),
   /** The generated key of a stack whose detectors have keys. The events quote their alerts, so they need it too. */
   readerKeyFile: z.string().optional(),
-  /** An older watcher cannot read a release with followers. This setting replaces it, or fails at its start. */
-  hasFollowers: z.boolean().optional(),
   /** The chains whose wrong nodes get no requests. */
   withdraw: z.array(z.string()).optional(),
   repairs: z.strictObject({

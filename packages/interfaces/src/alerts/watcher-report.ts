@@ -9,7 +9,6 @@ export const watcherPaths = {
   test: '/api/v1/test',
   testAlert: '/api/v1/test-alert',
   undelivered: '/api/v1/undelivered',
-  upgrades: '/api/v1/upgrades',
 } as const
 
 /** A receiver may refuse messages for this long, as during its restart, before `health` reports it. */
@@ -86,6 +85,8 @@ export const watchReportSchema = z.object({
   open: z.array(z.string()),
   /** A watcher that does not run lists none. */
   alarms: z.array(alarmSchema).optional(),
+  /** The latest format of releases that a running watcher reads. One that states none is outdated. */
+  format: z.int().optional(),
   /** Notes on what the watcher cannot see, and the receivers that do not take its messages. */
   notes: z.array(z.string()),
 })

@@ -1,7 +1,7 @@
 import { healthPaths } from '@windlass/interfaces/health'
 import { variableOfKey } from '@windlass/interfaces/process-environment'
 import { loginSource, type ReceiverConfig, type WatcherConfig } from '@windlass/interfaces/watcher-config'
-import { backupsOf, dumpSettingsIn } from '@windlass/stack/backups'
+import { backupsOf } from '@windlass/stack/backups'
 import { checkSecretsOf } from '@windlass/stack/checked-workloads'
 import type { Component, ComponentOf } from '@windlass/stack/component'
 import { loginsOfChain } from '@windlass/stack/external-chain'
@@ -12,7 +12,6 @@ import type { Stack } from '@windlass/stack/stack'
 import { detectorsReadBy, secretOfReceiver, type Watcher } from '@windlass/stack/watcher'
 import { hasReaderKey, readerKeyOfPods } from '../detector-access.ts'
 import { secretFileVariable } from '../variable-names.ts'
-import { followersIn } from '../with-followers.ts'
 
 /**
  * Replaces the watcher by a service with one replica and a volume. It comes before the other replacements, because its
@@ -92,7 +91,6 @@ function serviceOf(stack: Stack, watcher: Watcher): ComponentOf<'service'> {
       component,
       recoveryPointHours: backup.recoveryPointHours,
       schedule: target === 'local' ? backup.schedule : undefined,
-      isDump: dumpSettingsIn(backup).length > 0 || undefined,
     })),
     certificates: components.flatMap(([component, one]) =>
       one.kind === 'ingress' && one.tls
@@ -106,7 +104,6 @@ function serviceOf(stack: Stack, watcher: Watcher): ComponentOf<'service'> {
         minSeverity,
         secretFile: apiKey && fileOf(`alerts-${index}`, apiKey),
       })),
-    hasFollowers: followersIn(stack).size > 0 || undefined,
     withdraw: judged.length > 0 ? judged : undefined,
     repairs: {
       restart: repairs.restart.filter(runs),

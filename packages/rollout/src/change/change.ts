@@ -7,8 +7,9 @@ import { checksOfChange } from './change-checks.ts'
 import { type ChangeContext, cancellable, type HeldChangeContext, holding } from './change-context.ts'
 import { conclude, type OpenChange, type RanChange } from './conclude.ts'
 import { excusedDisputes } from './excused-disputes.ts'
-import { type ChangeHeading, holdLocks } from './hold-locks.ts'
-import type { Intent, IntentDraft, Proposal } from './intent.ts'
+import { holdLocks } from './hold-locks.ts'
+import type { ChangeRequest, Intent, IntentDraft, Proposal } from './intent.ts'
+import { restartOutdatedWatcher, warnOfBlindWatcher } from './outdated-watcher.ts'
 import { planAndCheck } from './plan-and-check.ts'
 import { givenUpBlocks, withRemovedBlocks } from './removed-blocks.ts'
 import { RunningRecords } from './running-records.ts'
@@ -65,10 +66,11 @@ export async function change<Plan extends RunnablePlan, Result>(
 /** Marks a change as in progress, and notes the disputes and the stops that precede it. */
 export async function openChange(
   held: HeldChangeContext,
-  { lock }: ChangeHeading,
+  { lock, isWayOut }: Pick<ChangeRequest<never, never>, 'lock' | 'isWayOut'>,
   proposal: Proposal,
 ): Promise<OpenChange> {
   const { plan, situation, consents } = proposal
+  if (!lock && !isWayOut) await restartOutdatedWatcher(cancellable(held), proposal)
   if (plan.operations.length > 0) await held.hold.open()
   const disputed = await excusedDisputes(cancellable(held), plan, { before: situation.observation, consents })
   const records = lock ? undefined : new RunningRecords(held, proposal)
@@ -103,5 +105,6 @@ export async function runAndVerify(opened: OpenChange, settings: RunSettings): P
     trace = await withRemovedBlocks(held.locked, { ...trace, unverified }, running)
   }
   await records?.passedChecks(trace)
+  await warnOfBlindWatcher(cancellable(held), opened)
   return { ...running, trace }
 }

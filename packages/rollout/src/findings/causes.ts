@@ -201,6 +201,11 @@ export const causes = {
     run('Read why the deliveries fail.', 'logs', workload),
     task('Repair the receiver, or correct its address and deploy. The waiting messages are then sent.'),
   ),
+  'watcher-blind': row(
+    { severity: 'degraded', notify: 'never', runbook: null, topic: 'separate' },
+    'A command could not replace it. It takes no backups, performs no upgrade, and misses problems.',
+    run('Replace it.', 'deploy'),
+  ),
   'source-away': row(
     { severity: 'degraded', notify: 'if-lasting', runbook: null },
     'The source is down or gives incomplete responses, or the detector cannot reach it.',

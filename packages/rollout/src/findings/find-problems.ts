@@ -82,7 +82,7 @@ function findingsIn(snapshot: ReleaseSnapshot): readonly Finding[] {
     ...clientFindings(snapshot),
     ...outsideStopFindings(snapshot),
     ...detectors,
-    ...(snapshot.receivers ?? []),
+    ...(snapshot.watcher ?? []),
     ...(snapshot.secondInstances ?? []),
     ...unseenVoteFindings(snapshot),
     ...(survey ? usageFindings(survey, snapshot.baseline?.disks) : []),

@@ -35,10 +35,10 @@ import { replacedByCompose, secondInstanceFindings } from './second-instances.ts
 import { askDetectors, type SeenMonitor } from './subjects/detector-findings.ts'
 import { askForeignVoteFindings } from './subjects/foreign-vote-findings.ts'
 import { type AskedRelease, askEndpoints, type EndpointsSeen } from './subjects/network-findings.ts'
-import { askWatcher } from './subjects/receiver-findings.ts'
 import { askClosedPorts, type ClosedPort, withReplacedServing } from './subjects/replaced-containers.ts'
 import { askServices } from './subjects/service-findings.ts'
 import { askUpgrades, type UpgradesSeen } from './subjects/upgrade-findings.ts'
+import { askWatcher } from './subjects/watcher-findings.ts'
 
 /** A snapshot of a release. A part is `undefined` if it could not be read, or was not requested. */
 export interface ReleaseSnapshot {
@@ -57,8 +57,8 @@ export interface ReleaseSnapshot {
   readonly routes?: readonly AskedRoute[] | undefined
   /** Problems that ready detectors report. */
   readonly detectors?: readonly Finding[] | undefined
-  /** Receivers that refuse the messages of the watcher. */
-  readonly receivers?: readonly Finding[] | undefined
+  /** Problems that the watcher has with the release or with its receivers. */
+  readonly watcher?: readonly Finding[] | undefined
   /** The titles of the watcher's open alarms. */
   readonly alarms?: readonly string[] | undefined
   readonly monitors?: readonly SeenMonitor[] | undefined
@@ -281,7 +281,7 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
     followers: await followers,
     foreignVotes: await foreignVotes,
     detectors: detectors?.findings,
-    receivers: ofWatcher?.receivers,
+    watcher: ofWatcher?.findings,
     alarms: ofWatcher?.alarms.length ? ofWatcher.alarms : undefined,
     topics: detectors?.topics.length ? detectors.topics : undefined,
     monitors: detectors?.monitors.length ? detectors.monitors : undefined,

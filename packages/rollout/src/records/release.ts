@@ -25,6 +25,9 @@ const releaseStatusSchema = z.enum([
   'removed',
 ])
 
+/** The format of the records of releases that this version writes. It reads all earlier ones too. */
+export const releaseFormat = 12
+
 /** A release as stored in the history. It never holds the value of a secret: bodies name secrets by their source. */
 export const releaseSchema = z.strictObject({
   number: z.int().min(1),

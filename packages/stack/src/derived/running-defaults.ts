@@ -43,7 +43,6 @@ export function withRunningDefaults(
     if (!isRecord(holder)) continue
     const isSame = isRecord(before) && before['client'] === holder['client'] && before['kind'] === holder['kind']
     if (key === 'retries' && valueAt(before, [key]) !== formerRetries) continue
-    if (key === 'graceful' && valueAt(before, [key]) === undefined && mayHaveEarlierWatcher(running)) continue
     // A partial deploy takes the ingress from the running release, where the setting already has its value.
     if (ingressSwitches.includes(key))
       holder[key] ??= isSame && isSameIngress(holder, before) && before[key] === undefined ? undefined : true
@@ -55,13 +54,6 @@ export function withRunningDefaults(
       holder[key] = new Date(nowMs + firstStartMs).toISOString()
   }
   return { ...stack, components }
-}
-
-/** A watcher of 0.3.0 refuses a description with an unknown setting, and would then miss an upgrade at a halt height. */
-function mayHaveEarlierWatcher(running: Stack | undefined): boolean {
-  const components = Object.values(running?.components ?? {})
-  const hasCustomChain = components.some((one) => one.kind === 'chain' && one.facts !== undefined)
-  return hasCustomChain && components.some(({ kind }) => kind === 'watcher')
 }
 
 /** Both come from the same schema, which orders their keys. `up --free-ports` may have moved the ports of the running one. */

@@ -50,7 +50,12 @@ export async function deploy(options: DeployArguments, context: CommandContext):
   if (loaded.stack.target !== 'local') sayWarningLines(envFileWarnings(context), context)
   if (options.pull) await (await import('../compose/pull-tags.ts')).pullTags(options, target, context)
   const pinned = pinImages({ stack: loaded.stack, references, directory: context.directory, exists: stackFiles.exists })
-  const { stack: wanted, images } = await withImages(pinned, target, context, { build: !options.dryRun, update, only })
+  const { stack: wanted, images } = await withImages(pinned, target, context, {
+    build: !options.dryRun,
+    update,
+    updatesWatcher: true,
+    only,
+  })
   if (options.buildOnly) {
     const lines = images.map(({ component, image }) => `${component}: ${image}`)
     return done({ images }, lines.length > 0 ? lines : ['no component has an image to build'])

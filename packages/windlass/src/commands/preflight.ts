@@ -76,7 +76,11 @@ const onCluster: RunChecks = async (described, { mirrors, thresholds, isReadOnly
   await using target = await openClusterOf(described, context)
   onOpened(target)
   const signal = context.interruption.drain
-  const { stack, images, obstacles = [] } = await withImages(described, target, context, { findObstacles: true })
+  const {
+    stack,
+    images,
+    obstacles = [],
+  } = await withImages(described, target, context, { findObstacles: true, updatesWatcher: true })
   const { mirrorOfRegistry } = await import('../images/ask-registry.ts')
   const registry = described.builds?.registry
   // Under the name that it has in the cluster, this machine cannot ask the registry.

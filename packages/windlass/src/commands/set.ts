@@ -15,6 +15,7 @@ import type { Target } from '@windlass/target/target'
 import { findWorkload } from '@windlass/target/workload-names'
 import { parse } from 'yaml'
 import { type CommandContext, type CommandResult, type Execute, exitCode, usageError } from '../command.ts'
+import { withCurrentWatcher } from '../deploy/current-watcher.ts'
 import type { DeployFlags } from '../deploy/deploy-options.ts'
 import { deployResult } from '../deploy/deploy-result.ts'
 import { deployStack } from '../deploy/deploy-stack.ts'
@@ -83,7 +84,16 @@ export async function set(options: SetOptions, context: CommandContext): Promise
   const words = changes.map(changeText).join(', ')
   sayTarget(target, context, 'set', words)
   const intent = { kind: 'set' as const, change: words }
-  const deploy = { stack, target, command: 'set', intent, flags: options, context, only, seen }
+  const deploy = await withCurrentWatcher({
+    stack,
+    target,
+    command: 'set',
+    intent,
+    flags: options,
+    context,
+    only,
+    seen,
+  })
   const upgrade = await findUpgrade(deploy)
   const result = await settleUpgrade(deploy, upgrade, await deployStack({ ...deploy, stack: upgrade.stackForNow }))
   const deployed = deployResult(result, target)

@@ -12,6 +12,7 @@ import type { CommandContext } from '../command.ts'
 import { hasSecretVariables } from '../load/compose-flags.ts'
 import { delayReporter, procedureOf } from '../operate/procedure.ts'
 import { refuseSpendingReserve } from '../target/full-disk.ts'
+import { withCurrentWatcher } from './current-watcher.ts'
 import type { DeployFlags, DeployOptions } from './deploy-options.ts'
 import { deployCommand, deployStack } from './deploy-stack.ts'
 import { OutputStages, usedJobs } from './outputs/output-stages.ts'
@@ -26,7 +27,7 @@ export async function deployFile(given: DeployOptions): Promise<UpgradingResult>
   if (!given.flags.dryRun && given.intent.kind === 'deploy')
     await resumeFirst(given, async () => (await planDeploy(given)).plan.rendered)
   // An upgrade at a halt height may be left to the watcher. The rest of the stack is deployed now.
-  const whole = withRepeatingCommand(given)
+  const whole = withRepeatingCommand(await withCurrentWatcher(given))
   const upgrade = await findUpgrade(whole)
   const options = { ...whole, stack: upgrade.stackForNow }
   const { stack, target, flags, context } = options

@@ -25,6 +25,8 @@ export interface ImageOptions {
   readonly build?: boolean
   readonly findObstacles?: boolean
   readonly update?: boolean | undefined
+  /** Whether the watcher gets the image of this version in any case, as it must before this version records a release. */
+  readonly updatesWatcher?: boolean
   /** The only components to look at. */
   readonly only?: readonly string[] | undefined
 }
@@ -43,7 +45,7 @@ interface BuiltStack {
 export async function provideImages(
   { stack, builds, place, records }: BuiltStack,
   context: CommandContext,
-  { build = false, findObstacles = false, update = false, only }: ImageOptions,
+  { build = false, findObstacles = false, update = false, updatesWatcher = false, only }: ImageOptions,
 ): Promise<StackImages> {
   const { registry } = builds
   const signal = context.interruption.drain
@@ -58,10 +60,11 @@ export async function provideImages(
   const description = latestRelease(releases)?.description
   const former = description ? parseStack(description) : undefined
   const [read, find] = [sourceReader(builds, context), imageFinder(registry, context)]
+  const isUpdated = (name: string) => update || (updatesWatcher && stack.components[name]?.kind === 'watcher')
   const planned = await Promise.all(
     openImages(stack, builds)
       .filter(({ component }) => only?.includes(component) ?? true)
-      .map((one) => planImage(one, { builds, former, update, architectures, read, find })),
+      .map((one) => planImage(one, { builds, former, update: isUpdated(one.component), architectures, read, find })),
   )
   const concerns = planned.flatMap(({ concern }) => concern ?? [])
   if (build && concerns[0]) throw concerns[0]

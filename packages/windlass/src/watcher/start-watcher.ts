@@ -9,6 +9,7 @@ import type { WatcherConfig } from '@windlass/interfaces/watcher-config'
 import { loginSource, withdrawalFile } from '@windlass/interfaces/watcher-config'
 import { acknowledgementSchema, keptHours, type WatchEvent, watcherPaths } from '@windlass/interfaces/watcher-report'
 import type { CommandWords } from '@windlass/rollout/advice'
+import { releaseFormat } from '@windlass/rollout/release'
 import { summarizedRecords, watcherRecords } from '@windlass/rollout/release-summary'
 import { releaseTasks } from '@windlass/rollout/release-tasks'
 import { Watch } from '@windlass/rollout/watch'
@@ -202,7 +203,7 @@ function serverOf(
     requireApiKeys(server.app, { keys: [{ name: 'windlass', role: 'admin', key: readerKey }] })
   server.app.get(watcherPaths.report, ({ query }) => {
     const report = watch.report(spanSchema.parse(query).hours)
-    return { ...report, notes: [...outbox.notes, ...report.notes] }
+    return { ...report, format: releaseFormat, notes: [...outbox.notes, ...report.notes] }
   })
   // The metrics of the process keep a timer, so they begin with the first scrape.
   let metrics: Metrics<typeof keyCatalogue> | undefined
@@ -212,7 +213,6 @@ function serverOf(
     return reply.type(metrics.contentType).send(await metrics.text())
   })
   server.app.get(watcherPaths.undelivered, () => outbox.undelivered)
-  server.app.get(watcherPaths.upgrades, () => ({ notices: watch.latest?.upgrades?.notices ?? [] }))
   server.app.post(watcherPaths.acknowledge, async ({ body }, reply) => {
     const wanted = acknowledgementSchema.safeParse(body).data
     if (wanted === undefined) return reply.code(400).send()

@@ -17,7 +17,6 @@ import type { TargetContext } from '../../store/target-context.ts'
 import { type ConsumerReading, lagFindings, topicLines } from '../consumer-lag.ts'
 import { type Finding, findingFor } from '../finding.ts'
 import type { AskedRelease } from './network-findings.ts'
-import { receiverFinding } from './receiver-findings.ts'
 
 /** The number of look-ups that suffice to judge a hit rate. */
 const enoughLookUps = 200
@@ -273,4 +272,9 @@ export function metricsIn(text: string): Pick<DetectorReading, 'lag' | 'rulesLag
     if (result === 'hit' || result === 'miss' || result === 'error') counts[result] += Number(value)
   }
   return { lag, rulesLag, lookUps }
+}
+
+/** Builds the finding for a receiver with undelivered alerts. A rollback would not help, so it has no suspects. */
+export function receiverFinding(component: string, replica: string, text: string): Finding {
+  return findingFor('receiver-down', { component, replica, facts: `${replica}: ${text}`, suspects: [] })
 }

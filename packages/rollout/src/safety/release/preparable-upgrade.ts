@@ -1,11 +1,10 @@
 import { CodedError } from '@windlass/errors/coded-error'
-import { callReplica } from '@windlass/facts/replica-call'
-import { watcherPaths } from '@windlass/interfaces/watcher-report'
 import type { ComponentOf } from '@windlass/stack/component'
 import type { Stack } from '@windlass/stack/stack'
 import { mayUpgrade } from '@windlass/stack/upgrades'
 import type { Rendered } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
+import { readsNewReleases } from '../../findings/subjects/watcher-findings.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { watcherIn } from '../../records/release.ts'
 import type { TargetContext } from '../../store/target-context.ts'
@@ -40,30 +39,10 @@ export function preparableHeight(stack: Stack, upgrades: Upgrades): number {
   return height
 }
 
-/** Refuses a watcher that does not answer, or that is older than 0.4.0 and would ignore the upgrade. */
-export async function requireCapableWatcher(
-  { target, clock, signal }: TargetContext,
-  component: string,
-  isCluster: boolean,
-): Promise<void> {
-  const request = { method: 'GET', path: watcherPaths.upgrades, needsReaderKey: true } as const
-  const answer = await callReplica({
-    target,
-    clock,
-    signal,
-    component,
-    ordinal: 0,
-    port: 'api',
-    request,
-    callMs: 15_000,
-  })
-  if (answer.state === 'silent')
-    throw cannotPrepare(`${component} does not answer: ${answer.reason}`, `See \`windlass logs ${component}\`.`)
-  if (answer.reply.status !== 200)
-    throw cannotPrepare(
-      `${component} runs an earlier version of Windlass`,
-      isCluster ? 'Deploy with --update-images.' : `Run \`windlass restart ${component}\` first.`,
-    )
+/** Refuses a watcher that does not answer. */
+export async function requireAnsweringWatcher(context: TargetContext, component: string): Promise<void> {
+  if (!(await readsNewReleases({ ...context, callMs: 15_000 }, component)))
+    throw cannotPrepare(`${component} does not answer`, `See \`windlass logs ${component}\`.`)
 }
 
 /** Refuses a plan that changes anything but the named chains. */

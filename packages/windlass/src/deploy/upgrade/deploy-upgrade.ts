@@ -13,7 +13,7 @@ import {
   cannotPrepare,
   preparableHeight,
   refuseOtherChanges,
-  requireCapableWatcher,
+  requireAnsweringWatcher,
   requirePlannedHeight,
   requireWorkingBackups,
   type Upgrades,
@@ -225,7 +225,7 @@ async function prepareUpgrade(options: DeployOptions, base: Release, upgrades: U
   const names = Object.keys(upgrades)
   const stack = withUpgrades(parseStack(base.description), upgrades)
   const height = preparableHeight(stack, upgrades)
-  await requireCapableWatcher({ target, clock, signal }, watcherIn(stack) ?? '', target.place !== undefined)
+  await requireAnsweringWatcher({ target, clock, signal }, watcherIn(stack) ?? '')
   // The watcher accepts no risk, so the plan must pass without any.
   const planning = { file: flags.file, env: flags.env, backup: flags.backup ?? true, component: names, dryRun: true }
   const { plan } = await deployStack({

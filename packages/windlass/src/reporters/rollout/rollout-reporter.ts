@@ -107,6 +107,8 @@ export function noticeLine(event: RolloutEvent): string | undefined {
       return `cannot store the evidence: ${event.detail}`
     case 'record-lost':
       return `warning: cannot store ${event.what}: ${event.detail}`
+    case 'watcher-blind':
+      return `warning: ${event.reason}`
     case 'rollback-started':
       return event.to === undefined
         ? `rolling back release ${event.from}: there is no earlier release, so it is removed. ${event.cause}`

@@ -1,0 +1,64 @@
+import { isRecord } from '@windlass/interfaces/json-text'
+import { describe, expect, test } from 'vitest'
+import { extendTarget } from '../../testing/extend-target.ts'
+import { goodBody, simulatedResource } from '../../testing/simulated-body.ts'
+import { workload } from '../../testing/simulated-release.ts'
+import { simulate } from '../../testing/simulation.ts'
+import { returnTo } from '../intent/release-intent.ts'
+import { releaseFormat } from '../records/release.ts'
+import type { RolloutEvent } from '../run/rollout-event.ts'
+import { replaceWatcherImage } from './replace-watcher-image.ts'
+
+/** A cluster with two releases and the watcher `old`. Only the image `new` states a format. */
+async function withOldWatcher() {
+  const simulation = simulate()
+  const { target, world, clock, deploy } = simulation
+  const image = async () => {
+    const watcher = (await target.applied(context)).find(({ component }) => component === 'watcher')
+    return isRecord(watcher?.body) ? watcher.body['says'] : undefined
+  }
+  const events: RolloutEvent[] = []
+  const { signal } = new AbortController()
+  const context = { target, clock, signal, holder: 'windlass deploy', emit: (one: RolloutEvent) => events.push(one) }
+  for (const version of [1, 2]) {
+    const resources = [
+      simulatedResource({ id: 'sim/app', body: { ...goodBody, replicas: 1, version } }),
+      simulatedResource({ id: 'sim/watcher', body: { ...goodBody, replicas: 1, says: 'old' } }),
+    ]
+    const description = { components: { watcher: { kind: 'watcher', image: 'old' } } }
+    await deploy({ resources, workloads: resources.map((one) => workload(one, 1)) }, { description })
+  }
+  extendTarget(target, {
+    async call() {
+      const format = (await image()) === 'new' ? releaseFormat : undefined
+      return { status: 200, headers: {}, body: JSON.stringify({ open: [], format }) }
+    },
+  })
+  const rollBack = async () => {
+    const wanted = returnTo((await simulation.releases())[0] ?? expect.fail())
+    return deploy(wanted.rendered, { ...wanted, emit: context.emit })
+  }
+  const app = () => world.observe().resources.find(({ id }) => id === 'sim/app')?.replicas[0]?.readiness.sinceMs
+  return { ...simulation, context, events, image, rollBack, app }
+}
+
+describe('a watcher of an earlier version in a cluster', () => {
+  test('is replaced without a release or another restart, and no rollback brings it back', async () => {
+    const { context, image, releases, rollBack, app, events } = await withOldWatcher()
+    const readySinceMs = app()
+    await replaceWatcherImage(context, 'watcher', 'new')
+    expect([await image(), (await releases()).length, app()]).toEqual(['new', 2, readySinceMs])
+    expect(await rollBack()).toMatchObject({ state: 'deployed' })
+    expect(await image()).toBe('new')
+    expect(events.map(({ type }) => type)).not.toContain('watcher-blind')
+  })
+
+  test('stays, with the history as it was, if the other image is outdated too', async () => {
+    const { context, image, releases } = await withOldWatcher()
+    const before = await releases()
+    await expect(replaceWatcherImage(context, 'watcher', 'older')).rejects.toMatchObject({
+      code: 'ROLLOUT_WATCHER_OUTDATED',
+    })
+    expect([await image(), await releases()]).toEqual(['old', before])
+  })
+})
