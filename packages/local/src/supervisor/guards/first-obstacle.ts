@@ -1,5 +1,6 @@
 import type { Adopt } from '../outside-stops.ts'
 import type { RunnerContext, SetFacts, StartObstacle } from '../runner-context.ts'
+import { followBlockedStart } from './blocked-signer.ts'
 import { endPredecessors } from './compose-obstacle.ts'
 import { undoFailedReplacement } from './failed-replacement.ts'
 import { completeFailedStart } from './failed-start.ts'
@@ -17,6 +18,7 @@ export async function findFirstObstacle(
   const { set, wanted } = start
   completeFailedStart(context, set, wanted)
   await undoFailedReplacement(home, set.id, wanted)
+  await followBlockedStart(home, set.id, wanted)
   return (
     (await findHold(home, wanted, { ignoresStop: isManual, adopt })) ??
     findGuardObstacle(home, set.id, wanted) ??
