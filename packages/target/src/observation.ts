@@ -94,6 +94,8 @@ export interface ObservedReplica {
   readonly editedFiles?: readonly FileChange[] | undefined
   /** Whether it was stopped through Docker, and no user has confirmed that with `windlass stop`. */
   readonly isStoppedOutside?: true | undefined
+  /** If it is stopped: the container that compose has started in its place. */
+  readonly replacement?: Replacement | undefined
   /** When the target stopped it because its key has voted elsewhere. */
   readonly heldAtMs?: number | undefined
   /** When it was last killed because it had not stopped in time, if the target knows that. */
@@ -102,6 +104,14 @@ export interface ObservedReplica {
   readonly memoryBytes?: number | undefined
   /** Named ports as reachable from this host: `rpc` → `127.0.0.1:8546`. Empty if none is directly reachable. */
   readonly addresses: Readonly<Record<string, string>>
+}
+
+/** A container of compose that runs, or has run on other data than the release has. */
+export interface Replacement {
+  readonly container: string
+  readonly isRunning: boolean
+  /** The data that the release does not mount, in words: `/srv/pgdata at /var/lib/postgresql/data`. */
+  readonly otherData?: string | undefined
 }
 
 /**

@@ -2,6 +2,8 @@ import { spawnSync } from 'node:child_process'
 import { globSync, readFileSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { beforeEach, expect, test } from 'vitest'
+import { homeAt } from '../../../packages/local/src/files/home.ts'
+import { presentSupervisor } from '../../../packages/local/src/state/supervisor-claim.ts'
 import { nodeImage } from '../../support/edits/system.ts'
 import { engineOf, requireCompose } from '../../support/harness/docker-engine.ts'
 import { imageRegistry } from '../../support/harness/image-registry.ts'
@@ -182,7 +184,7 @@ test('`compose start` waits for a healthy dependency, a stop wins over a restart
 test('a `compose start` that fails at a signer is completed, unless it names its services', async () => {
   await using place = await Place.make()
   using shop = startShop(place, {
-    signer: service,
+    signer: { ...service, volumes: ['/votes'] },
     api: { ...service, depends_on: { signer: { condition: 'service_healthy' } } },
     web: { ...service, depends_on: { api: { condition: 'service_healthy' } } },
   })
@@ -203,7 +205,7 @@ test('a `compose start` that fails at a signer is completed, unless it names its
 
   await stopAll()
   expect(() => shop.compose('up', '--detach')).toThrow('windlass-runs-this-service')
-  await expect.poll(shop.running).toBe('api db web')
+  await expect.poll(shop.running).toBe('api db signer web')
 })
 
 test('a `compose start` that fails at a container without a health check in Docker is completed', async () => {
@@ -321,16 +323,74 @@ test('a rollback is refused for an edit that compose has applied, with advice th
   await using place = await Place.make()
   using shop = startShop(place)
   await shop.takeOver()
+  place.write('compose.yaml', place.read('compose.yaml').replace('sleep 600', 'sleep 601'))
+  await place.done(['deploy'])
   const working = place.read('compose.yaml')
   const edited = JSON.parse(working)
   edited.services.api.environment = { BROKEN: 'yes' }
   place.write('compose.yaml', JSON.stringify(edited))
   shop.compose('up', '--detach')
   await expect.poll(() => shop.windlass('status')).toContain('compose has replaced the containers of api')
-  expect(await shop.windlass('rollback')).toMatch(/^1 .*No rollback changes what compose runs.*`windlass up`/s)
+  expect(await shop.windlass('rollback')).toMatch(/^1 .*compose runs api-0 in its own container.*`windlass up`/s)
+  expect(await shop.windlass('rollback --component compose')).toMatch(/^1 .*compose runs api-0/s)
   place.write('compose.yaml', working)
   await place.done(['up', '--detach', '--yes', '--boot=false'])
   expect(shop.inside('api', 'echo "[$BROKEN]"')).toBe('[]')
+})
+
+test.for(['db', 'signer'])(
+  'after compose has moved the data of %s, only `up` starts it, on that data',
+  async (name) => {
+    await using place = await Place.make()
+    const { compose, docker, project } = engineOf(place)
+    const { windlass } = programProject(place)
+    const container = `${project}-${name}-1`
+    const moveTo = (folder: string) => {
+      place.write(`${folder}/rows`, folder)
+      const services = { [name]: { ...service, volumes: [`./${folder}:/data`] } }
+      place.write('compose.yaml', JSON.stringify({ services }))
+    }
+    const expectRefusals = async (reason: RegExp) => {
+      for (const command of ['start', 'restart']) expect(await windlass(`${command} ${name}`)).toMatch(reason)
+    }
+    moveTo('first')
+    await place.done(['up', '--detach', '--boot=false'])
+    using _ = { [Symbol.dispose]: () => void compose('down') }
+    moveTo('second')
+    compose('up', '--detach')
+    await expect.poll(() => windlass('status')).toMatch(/run by compose.*has replaced the containers.* up\b/s)
+    await expectRefusals(/^1 .*compose runs \S+ in its own container.*second at \/data.*`windlass up`/s)
+    docker('stop', container)
+    await expectRefusals(/^1 .*compose has last run.*second at \/data/s)
+
+    docker('start', container)
+    await place.done(['up', '--detach', '--yes', '--boot=false'])
+    expect(docker('exec', container, 'cat', '/data/rows')).toBe('second')
+    expect(await windlass('health')).toMatch(/^0 /)
+  },
+)
+
+test('a supervisor that finds its container replaced leaves the service to compose, also after that has stopped', async () => {
+  await using place = await Place.make()
+  const { compose, project, docker } = engineOf(place)
+  const { windlass } = programProject(place)
+  const moveTo = (folder: string) => {
+    place.write(`${folder}/rows`, folder)
+    const services = { db: { ...service, volumes: [`./${folder}:/data`] }, api: service }
+    place.write('compose.yaml', JSON.stringify({ services }))
+  }
+  moveTo('first')
+  await place.done(['up', '--detach', '--boot=false'])
+  using _ = { [Symbol.dispose]: () => void compose('down') }
+  process.kill((presentSupervisor(homeAt(place.home)) ?? expect.fail()).process.pid, 'SIGKILL')
+  moveTo('second')
+  compose('up', '--detach')
+  compose('stop', 'db')
+  await windlass('restart api')
+  await expect.poll(() => windlass('status')).toContain('compose has replaced the containers of db')
+  expect(compose('ps', '--services', '--status=running')).toBe('api')
+  await place.done(['up', '--detach', '--yes', '--boot=false'])
+  expect(docker('exec', `${project}-db-1`, 'cat', '/data/rows')).toBe('second')
 })
 
 test('an old container stays if no successor mounts its volume', async () => {
@@ -343,14 +403,29 @@ test('an old container stays if no successor mounts its volume', async () => {
   expect([shop.existing(), shop.inside('db', 'cat /data/rows')]).toEqual(['api db db', 'precious'])
 })
 
-test('compose cannot start a signer, and its failure leaves the other services running', async () => {
+test('`compose up` costs a signer one restart by Windlass, and ends no stop that Windlass has made', async () => {
   await using place = await Place.make()
-  using shop = startShop(place, { signer: service, web: { ...service, depends_on: ['signer'] } })
+  using shop = startShop(place, {
+    signer: { ...service, volumes: ['/votes'] },
+    web: { ...service, depends_on: ['signer'] },
+  })
   await shop.takeOver()
   expect(shop.existing()).toBe('api db signer signer web')
   expect(() => shop.compose('up', '--detach')).toThrow('windlass-runs-this-service')
-  await expect.poll(shop.running).toBe('api db web')
+  await expect.poll(shop.running).toBe('api db signer web')
   expect(shop.inside('db', 'cat /data/rows')).toBe('precious')
+
+  const expectLastingStop = async () => {
+    await expect.poll(() => shop.windlass('status')).toMatch(/signer(-0)? +stopped/)
+    await place.done(['restart', 'web'])
+    expect(shop.running()).toBe('api db web')
+  }
+  shop.docker('stop', `${shop.project}-signer-1`)
+  shop.docker('rm', `${shop.project}-signer-1`)
+  await expectLastingStop()
+  await place.done(['stop', 'signer'])
+  expect(() => shop.compose('up', '--detach')).toThrow('windlass-runs-this-service')
+  await expectLastingStop()
   await place.done(['start', 'signer'])
   await shop.takeOver()
   expect(shop.existing()).toBe('api db signer signer web')

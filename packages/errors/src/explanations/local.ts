@@ -147,7 +147,7 @@ export const localErrors = {
     'directory or for another state directory, or its container has not ended. No second instance was started. Or the',
     'files mount another volume or directory than the container has, so that its successor would start without the',
     'data. Or compose was given a file that this command does not read. Or a service or the project was renamed. Or',
-    '`down` ran in a copy of the state directory.',
+    '`down` ran in a copy of the state directory. Or compose has replaced a container, which only `up` takes back.',
   ],
   LOCAL_TARGET_CLOSED: [
     'A command ended while one of its operations was still waiting. Changes that were already applied continue. Run',

@@ -95,8 +95,7 @@ export const rolloutErrors = {
   ],
   ROLLOUT_NO_DESTINATION: [
     'There is no earlier successful release to roll back to, or the requested one never ran successfully, or the same',
-    '`rollback --restore` has just completed, or compose has replaced the containers. Nothing was done. Follow the hint,',
-    'or choose a deployed release from `windlass history`.',
+    '`rollback --restore` has just completed. Nothing was done. Choose a deployed release from `windlass history`.',
   ],
   ROLLOUT_NO_OPEN_CHECK: [
     '`verify --checked` names a component that has no [open check](reference/verdicts.md#open-checks) which you can',

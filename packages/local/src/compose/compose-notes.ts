@@ -5,7 +5,7 @@ import { findContainerRuntime } from '../processes/container-runtime.ts'
 import { excludesLabel, homeLabel } from '../processes/containers.ts'
 import { containerDirectories, originalHomeOf } from '../state/container-records.ts'
 import { readDesiredSets } from '../state/desired-set.ts'
-import { isStoppedOutside } from '../state/stops.ts'
+import { isStopped } from '../state/stops.ts'
 import { isStartBlocked } from './blocked-start.ts'
 import { readVolumeRecord } from './compose-volumes.ts'
 import { composeLabels, hasEnded, labelOf } from './engine-containers.ts'
@@ -29,7 +29,7 @@ export function composeNotes(home: Home, directory: string): readonly string[] {
     const copies = foreign.filter((found) => isCopyOf(found, compose, Number.POSITIVE_INFINITY))
     // A container that has replaced the replica is the only instance, and has a finding.
     const running = copies.filter(
-      (found) => !hasEnded(found) && !(found.Name === compose.name && isStoppedOutside(home, name)),
+      (found) => !hasEnded(found) && !(found.Name === compose.name && isStopped(home, name)),
     )
     if (compose.kind !== 'job' && copies.some((found) => isRetired(found) && !isStartBlocked(runtime, found)))
       unblocked.push(name)

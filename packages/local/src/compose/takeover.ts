@@ -311,10 +311,13 @@ function changedSettings(options: {
 
 type EngineMount = NonNullable<EngineContainer['Mounts']>[number]
 
+function writtenMounts({ Mounts }: EngineContainer): readonly EngineMount[] {
+  return (Mounts ?? []).filter(({ Type, RW }) => RW !== false && (Type === 'volume' || Type === 'bind'))
+}
+
 /** The volumes and paths that a container writes to, each with what `wanted` mounts at the same place. */
 function writtenPlaces(found: EngineContainer, wanted: ComposeContainer): (readonly [EngineMount, Mount])[] {
-  const written = (found.Mounts ?? []).filter(({ Type, RW }) => RW !== false && (Type === 'volume' || Type === 'bind'))
-  return written.flatMap((has) => {
+  return writtenMounts(found).flatMap((has) => {
     const gets = wanted.mounts.find(({ target }) => posix.resolve('/', target) === has.Destination)
     return gets ? [[has, gets] as const] : []
   })
@@ -339,6 +342,14 @@ function abandonedData(found: EngineContainer, successor: ComposeContainer): str
       ([has, gets]) =>
         gets.kind !== 'text' && !isInherited(has, gets) && !successor.mounts.some((one) => isSame(has, one)),
     ) ?? []
+  return has && `${nameOf(has)} at ${has.Destination}`
+}
+
+/** Data that a container may write to, and that `wanted` does not mount; in words. Anonymous volumes do not count. */
+export function dataBeyond(found: EngineContainer, wanted: ComposeContainer): string | undefined {
+  const has = writtenMounts(found).find(
+    (one) => !anonymousName.test(one.Name ?? '') && !wanted.mounts.some((gets) => isSame(one, gets)),
+  )
   return has && `${nameOf(has)} at ${has.Destination}`
 }
 

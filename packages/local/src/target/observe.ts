@@ -11,6 +11,7 @@ import {
 } from '@windlass/target/observation'
 import { maskSecrets } from '../code/mask-secrets.ts'
 import { predecessorKilledAtMs } from '../compose/predecessors.ts'
+import { replacementFinder } from '../compose/replacements.ts'
 import { directoryChanges } from '../files/directory-changes.ts'
 import { isDiskFull } from '../files/disk-reserve.ts'
 import { ensureHome, type Home } from '../files/home.ts'
@@ -40,9 +41,18 @@ export async function observeHome(home: Home, signal: AbortSignal): Promise<Obse
   const desired = new Map(readDesiredSets(home).map((set) => [set.id, set]))
   const statuses = new Map(readSetStatuses(home).map((status) => [status.id, status]))
   const ids = [...new Set([...desired.keys(), ...statuses.keys()])].toSorted()
+  const replacementOf = replacementFinder(home)
   const observed = await Promise.all(
     ids.map((id) =>
-      observeSet({ home, desired: desired.get(id), status: statuses.get(id), supervisor, nowMs, signal }),
+      observeSet({
+        home,
+        desired: desired.get(id),
+        status: statuses.get(id),
+        supervisor,
+        replacementOf,
+        nowMs,
+        signal,
+      }),
     ),
   )
   const resources = observed.filter(({ replicas, stopped }) => replicas.length > 0 || stopped)
@@ -65,6 +75,7 @@ interface SetView {
   readonly desired: DesiredSet | undefined
   readonly status: SetStatus | undefined
   readonly supervisor: Supervisor | undefined
+  readonly replacementOf: ReturnType<typeof replacementFinder>
   readonly nowMs: number
   readonly signal: AbortSignal
 }
@@ -122,6 +133,7 @@ async function observeReplica(view: ReplicaView): Promise<ObservedReplica> {
     editedFiles: editedFiles.length > 0 ? editedFiles : undefined,
     isStoppedOutside:
       (wanted && readiness.reason === stoppedReason && isStoppedOutside(view.home, wanted.name)) || undefined,
+    replacement: wanted && readiness.reason === stoppedReason ? view.replacementOf(wanted) : undefined,
     heldAtMs: wanted && heldAtMs(view.home, wanted.name),
     restarts: seen?.restarts ?? 0,
     killedAtMs: lastKillMs(view),

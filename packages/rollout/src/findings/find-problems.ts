@@ -5,6 +5,7 @@ import { sharedKeyFindings, stoppedKeyFindings } from '@windlass/facts/shared-ke
 import { firstLine } from '@windlass/interfaces/log-text'
 import { stoppedNames } from '../gates/reported-keys.ts'
 import { serves, stoppedNeed, stoppedNotes } from '../plan/replica-state.ts'
+import { replacedReplicas } from '../plan/resource/outside-stops.ts'
 import { workloadsOf } from '../plan/workloads.ts'
 import { brokenOffRelease, expectedRelease } from '../records/history.ts'
 import { statusInWords } from '../records/release.ts'
@@ -161,10 +162,10 @@ function brokenOffFinding({ releases = [], holder, openChange }: ReleaseSnapshot
 }
 
 /** Says how the stopped replicas start again. `start` does not help those that compose has replaced. */
-export function notesOnStops({ observation, replacedByCompose: replaced = [] }: ReleaseSnapshot): readonly string[] {
+export function notesOnStops({ observation }: ReleaseSnapshot): readonly string[] {
   const all = observation?.resources ?? []
   return stoppedNotes(
-    all.filter(({ component }) => !replaced.some((one) => one.component === component)),
+    all.filter((resource) => replacedReplicas([resource]).length === 0),
     all,
   )
 }

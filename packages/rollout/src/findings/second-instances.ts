@@ -2,9 +2,8 @@ import type { Unverified } from '@windlass/facts/gate-state'
 import { maySign } from '@windlass/interfaces/signing'
 import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
 import type { Observation } from '@windlass/target/observation'
-import { processSetSchema } from '@windlass/target/process-set'
 import type { Target } from '@windlass/target/target'
-import { outsideStops, unverifiedOutsideStops } from '../plan/resource/outside-stops.ts'
+import { replacedReplicas, unverifiedOutsideStops } from '../plan/resource/outside-stops.ts'
 import { type Finding, findingFor } from './finding.ts'
 
 /**
@@ -44,21 +43,7 @@ export function secondInstanceFindings(
   })
 }
 
-/** Finds the stopped replicas whose services compose runs in their place, as after `docker compose up`. */
-export function replacedByCompose(
-  { keys }: Pick<Target, 'keys'>,
-  release: DescribedRelease | undefined,
-  observation: Observation | undefined,
-): readonly { readonly name: string; readonly component: string }[] {
-  const stops = outsideStops(observation?.resources ?? [])
-  const instances = (stops.length > 0 && keys?.secondInstances()) || []
-  return stops.filter(({ resource, ordinal }) => {
-    const set = processSetSchema.safeParse(release?.rendered.resources.find(({ id }) => id === resource)?.body).data
-    return instances.some(({ container }) => container === set?.replicas[ordinal]?.compose?.name)
-  })
-}
-
-export function replacementText(replaced: ReturnType<typeof replacedByCompose>): string {
+export function replacementText(replaced: readonly { readonly component: string }[]): string {
   return `compose has replaced the containers of ${[...new Set(replaced.map(({ component }) => component))].toSorted().join(', ')}`
 }
 
@@ -70,7 +55,7 @@ export function unverifiedOutsideChanges(
 ): readonly Unverified[] {
   const findings = release ? secondInstanceFindings(target, release, observation) : []
   const instances = findings.filter(({ cause }) => cause === 'key-shared')
-  const replaced = replacedByCompose(target, release, observation)
+  const replaced = replacedReplicas(observation.resources)
   const takeover = { what: replacementText(replaced), command: 'windlass up', kind: 'outside-change' } as const
   return [
     // `up` also starts what compose has only stopped.

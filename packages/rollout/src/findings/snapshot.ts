@@ -15,6 +15,7 @@ import type { LeaseHolder, UnseenVote } from '@windlass/target/target'
 import { type Baseline, readBaseline } from '../gates/baseline-record.ts'
 import { holdsVotingKeys } from '../gates/voter-witnesses.ts'
 import { chainGateOf } from '../plan/chain-gate.ts'
+import { runByCompose } from '../plan/resource/outside-stops.ts'
 import { type DeployProgress, readDeployProgress } from '../records/deploy-progress.ts'
 import { expectedRelease, readRecentReleases, readUsableReleases } from '../records/history.ts'
 import { type Release, watcherIn } from '../records/release.ts'
@@ -31,7 +32,7 @@ import { type Finding, findingFor } from './finding.ts'
 import { type Follower, measureFollowers } from './followers.ts'
 import { chainsOf, stoppedVoters } from './observe-chains.ts'
 import { askRoutes } from './route-results.ts'
-import { replacedByCompose, secondInstanceFindings } from './second-instances.ts'
+import { secondInstanceFindings } from './second-instances.ts'
 import { askDetectors, type SeenMonitor } from './subjects/detector-findings.ts'
 import { askForeignVoteFindings } from './subjects/foreign-vote-findings.ts'
 import { type AskedRelease, askEndpoints, type EndpointsSeen } from './subjects/network-findings.ts'
@@ -66,7 +67,6 @@ export interface ReleaseSnapshot {
   /** A line for each topic that is scored in parallel. */
   readonly topics?: readonly string[] | undefined
   readonly secondInstances?: readonly Finding[] | undefined
-  readonly replacedByCompose?: ReturnType<typeof replacedByCompose> | undefined
   readonly closedPorts?: readonly ClosedPort[] | undefined
   /** Nodes that are not stopped, although something else votes with their key. */
   readonly foreignVotes?: readonly Finding[] | undefined
@@ -183,15 +183,12 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
   const running = ask('the chain', (asked) =>
     observeRunningChains({ ...asked, chains: chainsOf(asked), syncMs: syncMs() }),
   )
-  const replaced = Promise.all([history, observed]).then(([releases, observation]) =>
-    replacedByCompose(target, releases && expectedRelease(releases), observation),
-  )
-  const closedPorts = replaced.then((replicas) =>
-    replicas.length > 0 ? ask('the ports', (asked) => askClosedPorts(asked, replicas)) : undefined,
+  const closedPorts = observed.then((observation) =>
+    runByCompose(observation?.resources ?? []).length > 0 ? ask('the ports', askClosedPorts) : undefined,
   )
   const askIngress = async (asked: Required<AskedRelease>) => {
     const releases = (await history) ?? []
-    const observation = withReplacedServing(asked.observation, await replaced)
+    const observation = withReplacedServing(asked.observation)
     return askRoutes(asked, observation, expectedRelease(releases), runningCanaries(releases, asked.observation))
   }
   const routes = options.sparesRoutes ? undefined : ask('the ingress', askIngress)
@@ -266,7 +263,6 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
   const isTooDifficult = chains?.some(({ facts }) => whyTooDifficult(facts))
   const snapshot: ReleaseSnapshot = {
     atMs: clock.nowMs(),
-    replacedByCompose: await replaced,
     closedPorts: await closedPorts,
     secondInstances:
       expected?.status === 'running' ? undefined : expected && secondInstanceFindings(target, expected, observation),

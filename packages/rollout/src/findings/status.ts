@@ -34,6 +34,8 @@ export interface ReplicaStatus {
   readonly readiness: Readiness
   /** Number of the release whose revision the replica runs; omitted if no stored release contains it. */
   readonly release?: number | undefined
+  /** The container that compose has started in the place of a stopped replica. */
+  readonly replacement?: ObservedReplica['replacement'] | undefined
   readonly restarts: number
   readonly lastEnd?: ObservedReplica['lastEnd'] | undefined
   /** Time in its present state. */
@@ -235,6 +237,7 @@ function replicaRows(seen: ReleaseSnapshot, releases: readonly Release[]): Repli
           ordinal,
           readiness,
           release,
+          replacement: replica.replacement,
           restarts,
           lastEnd,
           ageMs: Math.max(0, seen.atMs - readiness.sinceMs),

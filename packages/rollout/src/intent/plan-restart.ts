@@ -13,6 +13,7 @@ import { operationOn, type PlanContext, planContext } from '../plan/plan-context
 import { orderResources } from '../plan/release/resource-order.ts'
 import { hasFixedOrdinals, serves, stoppedNotes } from '../plan/replica-state.ts'
 import { gateOperations } from '../plan/resource/gate-operations.ts'
+import { replacedReplicas } from '../plan/resource/outside-stops.ts'
 import { replicaOfJob, scheduleOf } from '../plan/scheduled-jobs.ts'
 import { isRouting } from '../plan/transition/open-first.ts'
 import { isScaledToZero, leftAtZero, type ReleaseWorkload, workloadsOf } from '../plan/workloads.ts'
@@ -93,6 +94,10 @@ export function planRestart(options: RestartOptions): RunnablePlan {
     const restarted = new Set(operations.flatMap((one) => (one.kind === 'restart-replica' ? one.name : [])))
     const followers = choices.length > 0 ? [] : followersIn(resource, rendered.resources, restarted)
     const chosen = observed.replicas.filter((one) => isChosen(choices, one) || followers.includes(one.name))
+    // A safety rule refuses to restart these, so that a command which names one does not succeed without effect.
+    const named = choices.filter((choice) => !isWholeStack(choice))
+    for (const replaced of replacedReplicas([observed]).filter((one) => isChosen(named, one)))
+      operations.push({ ...restartOperation(resource, replaced, 0), after: [...after] })
     const surges = chosen.filter(serves).length === observed.replicas.length && maySurge(resource, rendered)
     if (surges) surging.push(resource.id)
     for (const step of restartSteps({ context, resource, workload, observed, surges }, chosen)) {

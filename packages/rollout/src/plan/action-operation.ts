@@ -94,6 +94,7 @@ export interface RunnablePlan
       | 'announcedOutages'
       | 'halted'
       | 'resuming'
+      | 'only'
       | 'bystanders'
       | 'followsCallers'
       | 'rerunJobs'

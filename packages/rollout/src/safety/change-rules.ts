@@ -4,10 +4,12 @@ import type { ChangeFacts, Rule } from './apply-rules.ts'
 import { keyInUse } from './keys/key-in-use.ts'
 import { signsElsewhere } from './keys/signs-elsewhere.ts'
 import { placeholderWarnings } from './release/placeholder-rule.ts'
+import { replacedByCompose } from './replaced-by-compose.ts'
 import { unreadFacts } from './unread-facts.ts'
 
 /** Every plan passes these rules, whichever intent has made it. */
 export const changeRules: readonly Rule<ChangeFacts>[] = [
+  replacedByCompose,
   keyInUse,
   {
     consent: 'consensus-risk',

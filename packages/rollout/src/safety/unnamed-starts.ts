@@ -17,9 +17,11 @@ export async function unnamedStarts(
   const free = new Set<string>()
   const held = new Map<string, string>()
   for (const { id, stopped = [] } of observation.resources)
-    for (const { name, lostData } of stopped) {
+    for (const { name, lostData, isStoppedOutside, replacement } of stopped) {
       const holders = [...wanted, ...present, ...deployed].filter((one) => one.resource === id && hasReplica(one, name))
-      if (holders.some((holder) => mayHoldKey(context, holder))) held.set(name, 'it may sign')
+      // A signer that compose runs in its place has never been at rest, so taking it back is a restart.
+      const isRestart = isStoppedOutside && replacement?.isRunning
+      if (!isRestart && holders.some((holder) => mayHoldKey(context, holder))) held.set(name, 'it may sign')
       else if (holders.some(({ mayHavePower }) => mayHavePower) && hadToStopForKey(situation, name))
         held.set(name, `it ${sharedKeyRisk}`)
       else if (lostData) held.set(name, 'its data is gone')

@@ -11,7 +11,7 @@ import { type Finding, sentence } from '../findings/finding.ts'
 import type { ReleaseSnapshot } from '../findings/snapshot.ts'
 import { openCanaries } from '../intent/release/abandoned-canary.ts'
 import { isAllStopped, serves } from '../plan/replica-state.ts'
-import { outsideStops } from '../plan/resource/outside-stops.ts'
+import { outsideStops, runByCompose } from '../plan/resource/outside-stops.ts'
 import { workloadsOf } from '../plan/workloads.ts'
 import type { Action } from '../records/action-history.ts'
 import { expectedRelease } from '../records/history.ts'
@@ -304,7 +304,10 @@ export function servingText(snapshot: ReleaseSnapshot): string {
   const answers = (one: ObservedReplica) => serves(one) && !silent.some(({ replica }) => replica === one.name)
   if (observation === undefined) return 'It is not known what still serves.'
   const counted = workloadsOf(expectedRelease(releases)?.rendered, observation)
-    .filter(({ component }) => !snapshot.replacedByCompose?.some((one) => one.component === component))
+    .filter(
+      ({ component }) =>
+        !runByCompose(snapshot.observation?.resources ?? []).some((one) => one.component === component),
+    )
     .flatMap(({ name: component, resource, isJob, desired, observed }) => {
       const external = snapshot.chains?.find((chain) => chain.resource === resource && chain.spec.external)?.facts.nodes
       const replicas = external?.length ?? desired + (observed?.stopped?.length ?? 0)

@@ -7,7 +7,6 @@ import type { Release } from '@windlass/rollout/release'
 import type { WantedRelease } from '@windlass/rollout/release-context'
 import { type RollbackChoice, skippedReleases } from '@windlass/rollout/rollback-destination'
 import { type RollbackState, rollbackState } from '@windlass/rollout/rollback-state'
-import { replacedByCompose, replacementText } from '@windlass/rollout/second-instances'
 import { unrecordedVerdict } from '@windlass/rollout/unrecorded-verdict'
 import { readVerdicts } from '@windlass/rollout/verdicts'
 import { parseStack } from '@windlass/stack/stack'
@@ -31,7 +30,6 @@ export async function readRollbackChoice(flags: ChoiceFlags, target: OpenedTarge
   const { releases, damaged } = await readHistory(stored)
   const verdictOf = await readVerdicts(stored).catch(mayFail({ fallback: unrecordedVerdict }))
   refuseLaterFormats(target.records)
-  await refuseBesideCompose(releases.at(-1), only, { target, signal })
   // Only in a cluster can other tools scale a service or edit a Secret.
   const observation = target.storedValues || keepsSecrets ? await target.observe({ isQuick: true, signal }) : undefined
   const choice = { releases, damaged, isEmergency, keepsSecrets, verdictOf, observation }
@@ -44,26 +42,6 @@ export async function readRollbackChoice(flags: ChoiceFlags, target: OpenedTarge
     })
   refuseUnknownComponents(only, parseStack(present.description), componentNames(...releases))
   return { ...choice, only, present }
-}
-
-/** What `docker compose up` has applied is in no release. A rollback would leave it running, and go one release too far back. */
-async function refuseBesideCompose(
-  newest: Release | undefined,
-  only: readonly string[] | undefined,
-  { target, signal }: { readonly target: OpenedTarget; readonly signal: AbortSignal },
-): Promise<void> {
-  if (newest?.status !== 'deployed' || !target.keys?.secondInstances()?.length) return
-  const replaced = replacedByCompose(target, newest, await target.observe({ isQuick: true, signal })).filter(
-    ({ component }) => only?.includes(component) ?? true,
-  )
-  if (replaced.length === 0) return
-  throw new CodedError(
-    'ROLLOUT_NO_DESTINATION',
-    `No rollback changes what compose runs: ${replacementText(replaced)}.`,
-    {
-      hint: 'Nothing was changed. Undo your edits of the compose files, and run `windlass up`.',
-    },
-  )
 }
 
 /** Returns what a rollback is to run. Its warnings say what does not go back. */

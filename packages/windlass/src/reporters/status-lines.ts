@@ -87,6 +87,7 @@ function replicaCells(replica: ReplicaStatus, all: readonly ReplicaStatus[]): re
   const { component, readiness, restarts, ageMs, height, lagBlocks, peers } = replica
   const isOnly = all.filter((other) => other.component === component).length === 1
   const name = isOnly && replica.replica === `${component}-0` ? component : replica.replica
+  if (replica.replacement?.isRunning) return [name, 'run by compose', roughDurationText(ageMs)]
   const shown = stateOf(replica)
   const state = wordsByCondition[readiness.condition.kind] ?? wordsByState[shown] ?? shown
   if (state === 'done' || state === 'stopped') return [name, state, roughDurationText(ageMs)]

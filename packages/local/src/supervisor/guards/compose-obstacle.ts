@@ -1,3 +1,4 @@
+import type { Replacement } from '@windlass/target/observation'
 import { type EngineContainer, hasEnded } from '../../compose/engine-containers.ts'
 import {
   exclusiveOneOff,
@@ -7,12 +8,14 @@ import {
   recordedPredecessors,
   retire,
 } from '../../compose/predecessors.ts'
+import { replacementAmong } from '../../compose/replacements.ts'
 import { isUnstarted, mayStillStart } from '../../compose/unstarted-copies.ts'
 import type { Home } from '../../files/home.ts'
 import { commandRuntime } from '../../processes/container-runtime.ts'
 import { type DesiredReplica, readDesiredSet } from '../../state/desired-set.ts'
 import { readSetStatus } from '../../state/set-status.ts'
 import { holdsNoKey } from '../../state/start-rules.ts'
+import { isStopped, recordStop } from '../../state/stops.ts'
 import type { StartObstacle } from '../runner-context.ts'
 
 const turnRetryMs = 500
@@ -44,6 +47,8 @@ export async function endPredecessors(
     .filter(({ ordinal }) => ordinal !== wanted.ordinal && !ready.some((one) => one.ordinal === ordinal))
     .find((other) => other.ordinal < wanted.ordinal || !runsInCompose(other, foreign))
   const copies = foreign.filter((found) => isCopyOf(found, compose, count))
+  const replacement = replacementAmong(copies, wanted)
+  if (replacement !== undefined) return leaveToCompose(home, wanted, replacement)
   for (const copy of copies.filter((found) => !isRetired(found))) {
     const isAgreed = agreed.some(({ id: other, name }) => other === copy.Id && name === copy.Name)
     if (!isAgreed && isUnstarted(copy) && holdsNoKey(home, id, wanted)) {
@@ -55,10 +60,6 @@ export async function endPredecessors(
       await commandRuntime(runtime, ['rm', copy.Id])
       continue
     }
-    if (!hasEnded(copy) && !isAgreed) {
-      const detail = `compose runs an instance of it, ${copy.Name}. Stop that, or take it over with \`windlass up\`.`
-      return { finding: { state: 'failed', reason: 'SecondCopy', detail }, retryMs: copyRetryMs }
-    }
     if (!hasEnded(copy) && before !== undefined) {
       const detail = `replaces ${copy.Name} when ${before.name} is ready`
       return { finding: { state: 'progressing', reason: 'Waiting', detail }, retryMs: turnRetryMs }
@@ -66,6 +67,15 @@ export async function endPredecessors(
     await retire(runtime, copy, { graceMs: compose.stopGraceMs, directory: dataDirectory })
   }
   return undefined
+}
+
+/** Gives the start up. If it stayed pending, it would happen when compose's container stops, and perhaps on earlier data. */
+function leaveToCompose(home: Home, { name, care }: DesiredReplica, { container }: Replacement): StartObstacle {
+  const detail = `compose has replaced it by ${container}; \`windlass up\` takes that over`
+  if (care.restart.policy !== 'always')
+    return { finding: { state: 'failed', reason: 'Replaced', detail }, retryMs: Number.POSITIVE_INFINITY }
+  if (!isStopped(home, name)) recordStop(home, name, 'engine')
+  return { finding: { state: 'progressing', reason: 'Waiting', detail }, retryMs: turnRetryMs }
 }
 
 function runsInCompose({ launch }: DesiredReplica, foreign: readonly EngineContainer[]): boolean {

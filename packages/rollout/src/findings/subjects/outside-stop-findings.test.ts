@@ -10,7 +10,11 @@ import { askClosedPorts } from './replaced-containers.ts'
 const published = { 'port-80': '127.0.0.1:80' }
 
 /** Returns a healthy release in which Docker has stopped the named replicas. */
-async function stoppedThroughDocker(names: readonly string[], addresses: ObservedReplica['addresses']) {
+async function stoppedThroughDocker(
+  names: readonly string[],
+  addresses: ObservedReplica['addresses'],
+  replaced?: string,
+) {
   const stack = await watched()
   const well = await stack.snapshot()
   const { resources, ...rest } = well.observation ?? expect.fail()
@@ -20,7 +24,17 @@ async function stoppedThroughDocker(names: readonly string[], addresses: Observe
       const { stopped, replicas = [] } = Object.groupBy(resource.replicas, ({ name }) =>
         names.includes(name) ? 'stopped' : 'replicas',
       )
-      return { ...resource, replicas, stopped: stopped?.map((one) => ({ ...one, addresses, isStoppedOutside: true })) }
+      const replacementOf = (name: string) => (name === replaced ? { container: name, isRunning: true } : undefined)
+      return {
+        ...resource,
+        replicas,
+        stopped: stopped?.map((one) => ({
+          ...one,
+          addresses,
+          isStoppedOutside: true,
+          replacement: replacementOf(one.name),
+        })),
+      }
     }),
   }
   const health = (further: Partial<ReleaseSnapshot> = {}) => judgeHealth({ ...well, observation, ...further })
@@ -43,8 +57,8 @@ test('a stop through Docker is an outage if a request needs the component', asyn
 })
 
 test('a replaced container does not hide the stop of another', async () => {
-  const { health } = await stoppedThroughDocker(['app-0', 'node-0'], published)
-  expect(health({ replacedByCompose: [{ name: 'node-0', component: 'node' }] }).reasons).toMatchObject([
+  const { health } = await stoppedThroughDocker(['app-0', 'node-0'], published, 'node-0')
+  expect(health().reasons).toMatchObject([
     { state: 'unhealthy', reason: 'app-0 was stopped through Docker' },
     { state: 'degraded', reason: 'compose has replaced the containers of node' },
   ])
@@ -54,13 +68,12 @@ test.each([
   ['LOCAL_NOT_LISTENING', 'unhealthy'],
   ['LOCAL_CALL_FAILED', 'degraded'],
 ] as const)('a replaced container whose port gives %s is %s', async (code, state) => {
-  const { stack, well, observation, health } = await stoppedThroughDocker(['app-0'], published)
-  const replacedByCompose = [{ name: 'app-0', component: 'app' }]
+  const { stack, well, observation, health } = await stoppedThroughDocker(['app-0'], published, 'app-0')
   const target = Object.assign(stack.target, {
     call: () => Promise.reject(new CodedError(code, 'No answer.', { hint: 'None.' })),
   })
   const { rendered } = well.releases?.at(-1) ?? expect.fail()
   const context = { target, clock: stack.clock, signal: new AbortController().signal, rendered, observation }
-  const closedPorts = await askClosedPorts(context, replacedByCompose)
-  expect(health({ replacedByCompose, closedPorts }).state).toBe(state)
+  const closedPorts = await askClosedPorts(context)
+  expect(health({ closedPorts }).state).toBe(state)
 })

@@ -1,5 +1,5 @@
 import { serves } from '../../plan/replica-state.ts'
-import { outsideStops } from '../../plan/resource/outside-stops.ts'
+import { outsideStops, replacedReplicas } from '../../plan/resource/outside-stops.ts'
 import { commandOf } from '../../store/command.ts'
 import { type Finding, findingFor } from '../finding.ts'
 import { replacementText } from '../second-instances.ts'
@@ -11,8 +11,9 @@ import { withReplacedServing } from './replaced-containers.ts'
  * fail is down. A rollback would not help, so there are no suspects.
  */
 export function outsideStopFindings(snapshot: ReleaseSnapshot): readonly Finding[] {
-  const { observation, replacedByCompose: replaced = [], closedPorts = [], routes = [] } = snapshot
-  const resources = observation ? withReplacedServing(observation, replaced).resources : []
+  const { observation, closedPorts = [], routes = [] } = snapshot
+  const replaced = replacedReplicas(observation?.resources ?? [])
+  const resources = observation ? withReplacedServing(observation).resources : []
   const ofStops = outsideStops(resources).map(({ resource, component, name, addresses }) => {
     const hasOtherReplica = resources.find(({ id }) => id === resource)?.replicas.some(serves)
     const isUsed = Object.keys(addresses).length > 0 || routes.some(({ deadService }) => deadService === component)

@@ -3,10 +3,8 @@ import { withDeadline } from '@windlass/facts/clock'
 import { callTimeoutMs } from '@windlass/facts/replica-call'
 import { type Observation, withCondition } from '@windlass/target/observation'
 import { processSetSchema } from '@windlass/target/process-set'
-import { outsideStops } from '../../plan/resource/outside-stops.ts'
+import { runByCompose } from '../../plan/resource/outside-stops.ts'
 import type { AskedRelease } from './network-findings.ts'
-
-type Named = readonly { readonly name: string }[]
 
 /** A published port of a container that compose runs in the place of a replica. */
 export interface ClosedPort {
@@ -15,11 +13,11 @@ export interface ClosedPort {
 }
 
 /** Shows the replicas that compose has replaced as serving ones, so that their test requests are sent. */
-export function withReplacedServing(observation: Observation, replaced: Named): Observation {
+export function withReplacedServing(observation: Observation): Observation {
   const ready = withCondition({ state: 'ready', reason: 'Ready', detail: 'runs under compose', sinceMs: 0 })
   const resources = observation.resources.map((resource) => {
-    const { running, left } = Object.groupBy(resource.stopped ?? [], ({ name }) =>
-      isAmong(replaced, name) ? 'running' : 'left',
+    const { running, left } = Object.groupBy(resource.stopped ?? [], ({ replacement }) =>
+      replacement?.isRunning ? 'running' : 'left',
     )
     if (running === undefined) return resource
     const replicas = [...resource.replicas, ...running.map((replica) => ({ ...replica, readiness: ready }))]
@@ -29,9 +27,9 @@ export function withReplacedServing(observation: Observation, replaced: Named): 
 }
 
 /** Finds the ports of replaced replicas on which nothing listens. */
-export async function askClosedPorts(context: AskedRelease, replaced: Named): Promise<readonly ClosedPort[]> {
+export async function askClosedPorts(context: AskedRelease): Promise<readonly ClosedPort[]> {
   const { target, clock, signal, rendered, observation, callMs: ms = callTimeoutMs } = context
-  const replicas = outsideStops(observation.resources).filter(({ name }) => isAmong(replaced, name))
+  const replicas = runByCompose(observation.resources)
   const queries = replicas.flatMap(({ resource, component, ordinal, name, addresses }) => {
     const set = processSetSchema.safeParse(rendered.resources.find(({ id }) => id === resource)?.body).data
     // Compose does not publish the ports that Windlass adds for its gates and routes.
@@ -49,8 +47,4 @@ export async function askClosedPorts(context: AskedRelease, replaced: Named): Pr
     })
   })
   return (await Promise.all(queries)).flat()
-}
-
-function isAmong(replicas: Named, name: string): boolean {
-  return replicas.some((replica) => replica.name === name)
 }

@@ -4,7 +4,7 @@ import type { ChangeContext } from '../../change/change-context.ts'
 import type { DraftOptions } from '../../change/intent.ts'
 import { observeChains } from '../../findings/observe-chains.ts'
 import { haltUpgradeOf } from '../../plan/chain-gate.ts'
-import { outsideStops, withResumed } from '../../plan/resource/outside-stops.ts'
+import { outsideStops, replacedReplicas, withResumed } from '../../plan/resource/outside-stops.ts'
 import {
   adoptedIn,
   adoptedResources,
@@ -162,7 +162,11 @@ async function resumedStops(
 ): Promise<{ readonly names: ReadonlySet<string>; readonly warnings: readonly string[] }> {
   const { free, held } = await unnamedStarts(context, situation)
   // A node that stands below a halt height must not get the new program.
-  const stops = outsideStops(situation.observation.resources).filter(({ resource }) =>
+  const { resources } = situation.observation
+  const stops = [
+    ...outsideStops(resources),
+    ...replacedReplicas(resources).filter((one) => !one.isStoppedOutside),
+  ].filter(({ resource }) =>
     wanted.workloads.some((one) => one.resource === resource && haltUpgradeOf(one, running) === undefined),
   )
   const names = stops.map(({ name }) => name)

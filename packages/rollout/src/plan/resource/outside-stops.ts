@@ -4,18 +4,37 @@ import {
   type Observation,
   type ObservedReplica,
   type ObservedResource,
+  type Replacement,
   withCondition,
 } from '@windlass/target/observation'
 
 const stillStopped = 'was stopped through Docker, and does not run'
 
-/** Lists the replicas that were stopped through Docker, and whose stop is not confirmed. */
-export function outsideStops(
-  resources: readonly ObservedResource[],
-): readonly (ObservedReplica & { readonly resource: string; readonly component: string })[] {
+type StoppedReplica = ObservedReplica & { readonly resource: string; readonly component: string }
+
+function stoppedReplicas(resources: readonly ObservedResource[]): readonly StoppedReplica[] {
   return resources.flatMap(({ id: resource, component, stopped = [] }) =>
-    stopped.filter(({ isStoppedOutside }) => isStoppedOutside).map((replica) => ({ ...replica, resource, component })),
+    stopped.map((replica) => ({ ...replica, resource, component })),
   )
+}
+
+/** Lists the replicas that were stopped through Docker, and whose stop is not confirmed. */
+export function outsideStops(resources: readonly ObservedResource[]): readonly StoppedReplica[] {
+  return stoppedReplicas(resources).filter(({ isStoppedOutside }) => isStoppedOutside)
+}
+
+/** Lists the stopped replicas in whose place compose has started a container, as `docker compose up` does after an edit. */
+export function replacedReplicas(
+  resources: readonly ObservedResource[],
+): readonly (StoppedReplica & { readonly replacement: Replacement })[] {
+  return stoppedReplicas(resources).flatMap(({ replacement, ...replica }) =>
+    replacement ? { ...replica, replacement } : [],
+  )
+}
+
+/** Lists the replaced replicas whose replacements run. */
+export function runByCompose(resources: readonly ObservedResource[]): readonly StoppedReplica[] {
+  return replacedReplicas(resources).filter(({ replacement }) => replacement.isRunning)
 }
 
 /** No release is verified while a part of it is stopped, unless a user has stopped it through Windlass. */
