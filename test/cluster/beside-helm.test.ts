@@ -47,14 +47,13 @@ test('after a kill, Helm repairs the release, and the next deploy removes the ho
   expect(await field('.spec.minReadySeconds')).toBe('')
 })
 
-test('a deploy ends the pause of 0.5.0, and the strategy that a killed rollback has left', async () => {
+test('a deploy ends the strategy that a killed rollback has left', async () => {
   const { place, run, field } = await adoptedChart(1)
-  const metadata = { annotations: { 'windlass.dev/probation': 'digest' } }
-  const spec = { paused: true, strategy: { rollingUpdate: { maxUnavailable: '100%' } } }
+  const spec = { strategy: { rollingUpdate: { maxUnavailable: '100%' } } }
   for (const flags of [[], ['--set', 'status=201']]) {
-    await run('patch', 'deployment/api', '--field-manager=windlass', '--patch', JSON.stringify({ metadata, spec }))
+    await run('patch', 'deployment/api', '--field-manager=windlass', '--patch', JSON.stringify({ spec }))
     await place.ends(0, 'deploy', ...flags)
-    expect([await field('.spec.paused'), await field('..maxUnavailable')]).toEqual(['', '25%'])
+    expect(await field('..maxUnavailable')).toBe('25%')
     expect((await place.ends(0, 'deploy', '--reuse-values')).stdout).toContain('nothing to do')
   }
 })

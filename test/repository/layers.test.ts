@@ -96,6 +96,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'library',
     'external',
     'target',
+    'conversions',
     '.',
   ],
 }

@@ -65,12 +65,12 @@ export async function startNode(options: {
   const health = createNodeHealth(config, clock)
 
   const metricsServer = opened.use(createHttpServer({ logger, host: listenHost, port: config.metricsPort }))
-  let describe: ((hasDetails: boolean) => Promise<NodeStatus>) | undefined
+  let describe: (() => Promise<NodeStatus>) | undefined
   addHealthRoutes(metricsServer.app, health)
   addMetricsRoute(metricsServer.app, { path: '/metrics', metrics })
   metricsServer.app.get(
     nodeStatusPath,
-    async ({ headers }, reply) => describe?.(nodeDetailsHeader in headers) ?? reply.code(503).send(),
+    async (_, reply) => describe?.() ?? reply.code(503).send(),
   )
   let streamSnapshot: (() => AsyncGenerator<Uint8Array>) | undefined
   addSnapshotRoute(metricsServer, () => streamSnapshot?.())
@@ -178,8 +178,7 @@ export async function startNode(options: {
   readAtScrape({ metrics, ledger, pool, network, checkpoints, dataDir, clock, maxLagBlocks, hashes })
   const status = () => describeNode({ name, ledger, pool, network, mining: mining.active })
   const readProduction = createProductionReader(ledger)
-  describe = async (hasDetails) => {
-    if (!hasDetails) return status()
+  describe = async () => {
     const [basics, production, removals] = await Promise.all([status(), readProduction(), removedData.removals()])
     const history = { removals: removals.length > 0 ? removals : undefined, awaitedHeight: awaited.height }
     const otherChains = [...network.otherChains]

@@ -130,7 +130,7 @@ export const streamStatusSchema = z.object({
   anomalies: z.int().min(0).nullable(),
   /** The problems of a detector that is ready, each in one sentence: a refused write, a source that stopped. */
   problems: z.array(z.string()).optional(),
-  /** The detector's own `problems` as data. Read them with {@link conditionsOf}. */
+  /** The detector's own `problems` as data. */
   conditions: z.array(detectorConditionSchema).optional(),
   /** Those of the `problems` that are about webhooks for which alerts wait. */
   undelivered: z.array(z.string()).readonly().optional(),
@@ -165,19 +165,4 @@ export function blindText({ name, blind }: Pick<SourceStatus, 'name' | 'blind'>)
 /** Describes a monitor that cannot match, as `problems` and `health` do. */
 export function cannotMatchText({ name, problem }: MonitorStatus): string | undefined {
   return problem && `monitor ${name} cannot match: ${problem}`
-}
-
-/** Returns a detector's own problems. Images up to 0.2.0 report only their sentences. */
-export function conditionsOf(
-  status: Pick<StreamStatus, 'conditions' | 'problems' | 'sources' | 'monitors' | 'undelivered'>,
-): readonly DetectorCondition[] {
-  const { conditions, problems = [], sources, monitors, undelivered } = status
-  if (conditions !== undefined) return conditions
-  return problems.map((text) => {
-    const source = sources.find((one) => blindText(one) === text)
-    if (source) return { kind: 'source-blind', subject: source.name, text }
-    const monitor = monitors?.find((one) => cannotMatchText(one) === text)
-    if (monitor) return { kind: 'monitor-cannot-match', subject: monitor.name, text }
-    return { kind: undelivered?.includes(text) ? 'receiver-down' : 'impaired', text }
-  })
 }

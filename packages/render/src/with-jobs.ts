@@ -53,6 +53,7 @@ const defaultsInDigests = { retries: 3 }
 const storedWhereUnset: { readonly [Kind in Component['kind']]?: Readonly<Record<string, unknown>> } = {
   chain: { loadBalancers: { p2p: true } },
   cache: { config: { eviction: 'allkeys-lru' } },
+  ingress: { healthChecks: true, graceful: true },
 }
 
 /**

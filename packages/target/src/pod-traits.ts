@@ -103,18 +103,13 @@ export function keepsNoData({ id, body }: Resource): boolean {
 /** Annotation of a cache's pods: whether Redis accepts a changed password besides the one with which it started. */
 export const followsPasswordAnnotation = 'windlass.dev/follows-password'
 
-/** Reads {@link followsPasswordAnnotation}. Other workloads lack it, as do the caches of Windlass 0.3 and earlier. */
+/** Reads {@link followsPasswordAnnotation}. Other workloads lack it, as do outdated caches. */
 export function followsPassword(resource: Resource): boolean | undefined {
   return podFlag(resource, followsPasswordAnnotation)
 }
 
 /** Annotation of a replicated cache's pods: whether they compare their data to elect a master at a cold start. */
 export const electsMasterAnnotation = 'windlass.dev/elects-master'
-
-/** Reads {@link electsMasterAnnotation}. Other workloads lack it, as do the caches of Windlass 0.4 and earlier. */
-export function electsMaster(resource: Resource): boolean | undefined {
-  return podFlag(resource, electsMasterAnnotation)
-}
 
 function podFlag({ body }: Resource, annotation: string): boolean | undefined {
   const value = objectBody(body).spec?.template?.metadata?.annotations?.[annotation]

@@ -79,5 +79,3 @@ export interface NamespaceScope {
 
 /** Marks a Deployment whose rollout Windlass holds, with the digest of the revision whose first pod it checks. */
 export const holdAnnotation = 'windlass.dev/held-revision'
-/** Marks a Deployment that 0.5.0 has paused for that purpose. */
-export const pauseAnnotation = 'windlass.dev/probation'

@@ -3,7 +3,7 @@ import type { Resource } from '@windlass/target/resource'
 import { expect, onTestFinished, test } from 'vitest'
 import { MemoryApi } from '../../testing/memory-api.ts'
 import type { LiveObject } from '../api/live/live-object.ts'
-import { fieldManager, holdAnnotation, pauseAnnotation } from '../api/ownership.ts'
+import { fieldManager, holdAnnotation } from '../api/ownership.ts'
 import { ClusterProbation } from './probation.ts'
 
 const deployments = '/apis/apps/v1/namespaces/tested/deployments'
@@ -49,14 +49,14 @@ test('the hold outlasts the apply of its own revision, and is extended ahead of 
 
 test('the apply of another revision ends the hold', async () => {
   const { probation } = await heldDeployment()
-  await probation.applied({ ...api, digest: 'old' }, held, signal)
+  await probation.applied({ ...api, digest: 'old' })
   expect(probation.holds(api)).toBe(false)
 })
 
 test('the end of a hold restores the Deployment', async () => {
   const { probation, patches } = await heldDeployment()
   await probation.end(api, signal)
-  const annotations = { [holdAnnotation]: null, [pauseAnnotation]: null }
+  const annotations = { [holdAnnotation]: null }
   expect(patches).toEqual([{ metadata: { annotations }, spec: { minReadySeconds: 0 } }])
   expect(probation.holds(api)).toBe(false)
 })

@@ -7,7 +7,7 @@ import type { Probation } from '@windlass/target/target'
 import { patchObject, readObject } from '../api/live/collection.ts'
 import { type LiveObject, parseResourceId } from '../api/live/live-object.ts'
 import type { CachedScope } from '../api/live/watch-cache.ts'
-import { holdAnnotation, pauseAnnotation, stackSelector } from '../api/ownership.ts'
+import { holdAnnotation, stackSelector } from '../api/ownership.ts'
 import { extendedHold, restoredSpec } from '../pods/held-rollout.ts'
 
 const lookMs = 2_000
@@ -42,12 +42,9 @@ export class ClusterProbation implements Probation, Disposable {
     return this.#holds.get(id)?.digest === digest
   }
 
-  /** Takes note of an applied object, which has ended the hold or the pause of any other revision. */
-  async applied(resource: Resource, live: LiveObject, signal: AbortSignal): Promise<void> {
+  /** Takes note of an applied object, which has ended the hold of any other revision. */
+  async applied(resource: Resource, _live?: LiveObject, _signal?: AbortSignal): Promise<void> {
     if (!this.holds(resource)) this.#forget(resource.id)
-    if (!isDeployment(resource) || live.metadata.annotations?.[pauseAnnotation] === undefined) return
-    const content = { metadata: { annotations: { [pauseAnnotation]: null } } }
-    await patchObject(this.#scope.connection, this.#pathOf(resource), content, { signal })
   }
 
   async end(resource: Resource, signal: AbortSignal): Promise<void> {
@@ -57,7 +54,7 @@ export class ClusterProbation implements Probation, Disposable {
     const path = this.#pathOf(resource)
     const live = await readObject({ connection, path, signal })
     if (live === undefined) return
-    const metadata = { annotations: { [holdAnnotation]: null, [pauseAnnotation]: null } }
+    const metadata = { annotations: { [holdAnnotation]: null } }
     await patchObject(connection, path, { metadata, spec: restoredSpec(live, objectBody(resource.body)) }, { signal })
   }
 

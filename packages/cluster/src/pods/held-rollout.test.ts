@@ -37,7 +37,6 @@ test('the deadline of a chart stays for as long as the hold fits below it, becau
 test.each([
   [{ minReadySeconds: 80, progressDeadlineSeconds: 140 }, {}, { minReadySeconds: 0, progressDeadlineSeconds: 600 }],
   [{ minReadySeconds: 30 }, { minReadySeconds: 5 }, { minReadySeconds: 5 }],
-  [{ paused: true }, {}, { paused: false }],
   [
     { strategy: { rollingUpdate: { maxUnavailable: '100%' } } },
     {},
@@ -50,7 +49,7 @@ test.each([
 })
 
 test('an annotation that `kubectl rollout undo` has copied back is no hold', () => {
-  const annotations = { 'windlass.dev/digest': 'a', 'windlass.dev/held-revision': 'a', 'windlass.dev/probation': 'a' }
-  const specs = [{}, { minReadySeconds: 30 }, { paused: true }]
-  expect(specs.map((spec) => isHeld(live(spec, { annotations })))).toEqual([false, true, true])
+  const annotations = { 'windlass.dev/digest': 'a', 'windlass.dev/held-revision': 'a' }
+  const specs = [{}, { minReadySeconds: 30 }]
+  expect(specs.map((spec) => isHeld(live(spec, { annotations })))).toEqual([false, true])
 })

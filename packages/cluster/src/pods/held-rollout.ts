@@ -1,14 +1,14 @@
 import { defaultProgressDeadlineSeconds, objectBody } from '@windlass/target/resource-body'
 import type { IDeploymentSpec } from 'kubernetes-models/apps/v1'
 import type { LiveObject } from '../api/live/live-object.ts'
-import { digestAnnotation, fieldManager, holdAnnotation, pauseAnnotation } from '../api/ownership.ts'
+import { digestAnnotation, fieldManager, holdAnnotation } from '../api/ownership.ts'
 
 /*
  * Kubernetes removes no old pod of a Deployment for a new one that has been ready for less than `minReadySeconds`. A raised value
  * therefore holds a rollout, and unlike `paused` it blocks no other tool. It is a timer, so it is kept just ahead of the new pods' age.
  */
 
-type Spec = Partial<Pick<IDeploymentSpec, 'minReadySeconds' | 'progressDeadlineSeconds' | 'paused' | 'strategy'>>
+type Spec = Partial<Pick<IDeploymentSpec, 'minReadySeconds' | 'progressDeadlineSeconds' | 'strategy'>>
 
 interface Deployment {
   readonly metadata: { readonly annotations?: Readonly<Record<string, string>> | undefined }
@@ -61,18 +61,17 @@ export function extendedHold(live: LiveObject, wanted: object, readySeconds: num
   return isDue ? held : undefined
 }
 
-/** Whether Windlass holds the rollout of a Deployment. `kubectl rollout undo` can copy either annotation back, so neither suffices. */
+/** Whether Windlass holds the rollout of a Deployment. `kubectl rollout undo` can copy the annotation back, so that does not suffice. */
 export function isHeld(live: LiveObject): boolean {
   const { annotations = {} } = live.metadata
-  const { minReadySeconds = 0, paused = false } = specOf(live)
-  if (paused) return annotations[pauseAnnotation] !== undefined
+  const { minReadySeconds = 0 } = specOf(live)
   const revision = annotations[holdAnnotation]
   return revision !== undefined && revision === annotations[digestAnnotation] && minReadySeconds >= leastLeadSeconds
 }
 
 /**
- * Returns the desired values of the fields that Windlass changes only during a release, if they still differ: those of a hold, the
- * pause of 0.5.0, and the strategy with which a rollback removes failed pods. Empty for other kinds.
+ * Returns the desired values of the fields that Windlass changes only during a release, if they still differ: those of a hold,
+ * and the strategy with which a rollback removes failed pods. Empty for other kinds.
  */
 export function restoredSpec(live: LiveObject, wanted: object): Spec {
   if (objectBody(wanted).kind !== 'Deployment') return {}
@@ -88,7 +87,6 @@ export function restoredSpec(live: LiveObject, wanted: object): Spec {
     if (isOurs('progressDeadlineSeconds'))
       restored.progressDeadlineSeconds = own.progressDeadlineSeconds ?? defaultProgressDeadlineSeconds
   }
-  if (isOurs('paused') && present.paused && !own.paused) restored.paused = false
   const { maxUnavailable = '25%', ...rolling } = own.strategy?.rollingUpdate ?? {}
   const isHurried = present.strategy?.rollingUpdate?.maxUnavailable === '100%' && maxUnavailable !== '100%'
   if (isOurs('strategy') && isHurried && own.strategy?.type !== 'Recreate')

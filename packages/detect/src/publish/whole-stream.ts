@@ -1,6 +1,5 @@
 import { mayFail } from '@windlass/errors/may-fail'
 import {
-  conditionsOf,
   type DetectorCondition,
   type MonitorStatus,
   type SourceStatus,
@@ -65,7 +64,7 @@ export function withConsumers(own: StreamStatus, reports: readonly ConsumerRepor
   const silence = `no consumer has reported since ${new Date(latestMs).toISOString()}; the lag and the counts are from then`
   const conditions: DetectorCondition[] = isSilent
     ? [{ kind: 'impaired', text: silence }]
-    : running.flatMap(({ name, status }) => conditionsOf(status).map((one) => ({ ...one, consumer: name })))
+    : running.flatMap(({ name, status }) => (status.conditions ?? []).map((one) => ({ ...one, consumer: name })))
   const problems = conditions.map(({ consumer, text }) => (consumer === undefined ? text : `${consumer}: ${text}`))
   const notes = [...new Set([own, ...shown.map(({ status }) => status)].flatMap((status) => status.notes ?? []))]
   return {

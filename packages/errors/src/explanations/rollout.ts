@@ -134,6 +134,10 @@ export const rolloutErrors = {
     'Nothing was done. Scale the chain up first, bring the missing nodes back, or pass `--accept-quorum-loss`. See',
     '[Quorum](concepts/quorum.md).',
   ],
+  ROLLOUT_OUTDATED_WORKLOAD: [
+    'A workload runs an image or a script of an outdated Windlass, with which a resync or a failover could lose data.',
+    'Nothing was changed. Run `windlass deploy --update-images`, or restart a node on one machine.',
+  ],
   ROLLOUT_RECORD_INVALID: [
     'A record of the release history is damaged. The running workloads are not',
     'affected. Deploy the stack file again: Windlass then reads the running state from the',

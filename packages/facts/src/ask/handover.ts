@@ -1,8 +1,8 @@
+import { CodedError } from '@windlass/errors/coded-error'
 import { type Handover, handoverPaths, handoverSchema, handoverWaitMs } from '@windlass/interfaces/block-removal'
 import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 import { nodeDetailsHeader } from '@windlass/interfaces/node-status'
 import { callReplica, callTimeoutMs, jsonBody, type NodeContext } from './replica-call.ts'
-import { askWindlassNode } from './windlass-node.ts'
 
 export interface OwnNode extends NodeContext {
   readonly component: string
@@ -11,31 +11,19 @@ export interface OwnNode extends NodeContext {
   readonly name: string
 }
 
-/** Asks Windlass's own node how much of its chain a peer has. Returns `undefined` if it does not answer. */
+/**
+ * Asks Windlass's own node how much of its chain a peer has. Returns `undefined` if it does not answer, and throws
+ * `ROLLOUT_OUTDATED_WORKLOAD` if it does not know the question.
+ */
 export async function askHandover(node: OwnNode, step: keyof typeof handoverPaths): Promise<Handover | undefined> {
   const headers = { [nodeDetailsHeader]: 'true', 'content-type': 'application/json' }
   const request = { method: 'POST', path: handoverPaths[step], headers, body: '{}' } as const
   const callMs = handoverWaitMs + callTimeoutMs
   const answer = await callReplica({ ...node, port: node.spec.metricsPort, request, callMs })
   if (answer.state === 'silent') return undefined
-  return handoverSchema.safeParse(jsonBody(answer.reply)).data ?? handoverByStatus(node)
-}
-
-/** Peers report their heads every five seconds. */
-const statusLooks = 8
-const lookMs = 1_000
-
-/** A node of 0.6.0 or earlier cannot pause, and knows only the heads that its peers announce. */
-async function handoverByStatus(node: OwnNode): Promise<Handover | undefined> {
-  let handover: Handover | undefined
-  for (let look = 0; look < statusLooks; look++) {
-    const report = await askWindlassNode(node)
-    if (report.state === 'silent') return handover
-    const { height } = handover ?? report.status
-    const heights = report.status.peers.map((peer) => (peer.chain === 'refused' ? 0 : (peer.height ?? 0)))
-    handover = { height, heldHeight: Math.min(height, Math.max(0, ...heights)) }
-    if (handover.heldHeight === height) break
-    await node.clock.sleep({ ms: lookMs, signal: node.signal })
-  }
-  return handover
+  if (answer.reply.status !== 404) return handoverSchema.safeParse(jsonBody(answer.reply)).data
+  const message = `${node.name} runs an outdated Windlass, which cannot hand its blocks over to a peer.`
+  throw new CodedError('ROLLOUT_OUTDATED_WORKLOAD', message, {
+    hint: 'Nothing was changed. First run `windlass deploy --update-images` in a cluster, or restart it on one machine.',
+  })
 }

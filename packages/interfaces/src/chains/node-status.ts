@@ -5,7 +5,7 @@ import { consensusRulesSchema } from './consensus-rules.ts'
 /** Path on a node's metrics port that serves a {@link NodeStatus}. */
 export const nodeStatusPath = '/status'
 
-/** A request with this header also gets `details`. Commands and watchers up to 0.4.0 reject a status with unknown fields. */
+/** A node takes the requests of a handover only with this header, which no web page can send. It may also omit `details` without it. */
 export const nodeDetailsHeader = 'windlass-details'
 
 const hashSchema = z.string().regex(/^0x[0-9a-f]{64}$/)

@@ -23,7 +23,6 @@ async function stackWith(changes: object) {
 
 test.each([
   [{ env: { VERSION: '2' } }, true],
-  [{ healthPath: '/other' }, false],
   [{ replicas: 3 }, false],
 ])('with %j behind it, the Caddy of an earlier version keeps its configuration: %s', async (changes, isKept) => {
   const description = await stackWith({})

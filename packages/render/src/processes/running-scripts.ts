@@ -42,11 +42,9 @@ export function renderWithRunningScripts(
       const body = { ...set, stopGraceMs }
       return { ...resource, body, digest: digestOf(body) }
     }
-    // An earlier Windlass (up to format 5) started a validator with a remote signer without a script.
+    // A running validator with a remote signer may have no script.
     if (former.program !== set.program && component?.kind !== 'validator') return resource
     if (component?.kind === 'ingress') {
-      // The Caddy of an earlier version (up to format 5) probes replicas itself, so it must follow a change of their probes.
-      if (probesIn(rendered, resource.needs) !== probesIn(running.rendered, resource.needs)) return resource
       const body = { ...set, config: former.config }
       return { ...resource, body, digest: digestOf(body) }
     }
@@ -60,10 +58,6 @@ export function renderWithRunningScripts(
     return { ...resource, body, digest: digestOf(body) }
   })
   return { ...rendered, resources }
-}
-
-function probesIn({ resources }: Rendered, ids: readonly string[]): string {
-  return digestOf(resources.filter(({ id }) => ids.includes(id)).map(({ body }) => (body as ProcessSet).probes))
 }
 
 /**

@@ -106,13 +106,13 @@ export const ingressSchema = z
       .boolean()
       .optional()
       .describe(
-        'On one machine: pass over replicas that are down, and with a watcher wrong nodes; on for a new or changed ingress',
+        'On one machine: pass over replicas that are down, and with a watcher wrong nodes; on by default',
       ),
     graceful: z
       .boolean()
       .optional()
       .describe(
-        'On one machine: reload without a restart, keep a browser on one version, and close idle connections to replicas; on for a new or changed ingress',
+        'On one machine: reload without a restart, keep a browser on one version, and close idle connections to replicas; on by default',
       ),
     balancing: z
       .enum(['round-robin', 'ewma', 'sticky', 'client-address'])

@@ -5,7 +5,7 @@ import { imageRepository } from '../references.ts'
 import type { Stack } from '../stack.ts'
 
 const images = [['image'], ['beacon', 'image']]
-/** These settings are on for a new or changed ingress on one machine. */
+/** These settings are on by default on one machine. */
 const ingressSwitches = ['healthChecks', 'graceful']
 const keptSettings = [...images, ['history'], ['newHistoryUntil'], ['importedHistory']]
 
@@ -43,9 +43,7 @@ export function withRunningDefaults(
     if (!isRecord(holder)) continue
     const isSame = isRecord(before) && before['client'] === holder['client'] && before['kind'] === holder['kind']
     if (key === 'retries' && valueAt(before, [key]) !== formerRetries) continue
-    // A partial deploy takes the ingress from the running release, where the setting already has its value.
-    if (ingressSwitches.includes(key))
-      holder[key] ??= isSame && isSameIngress(holder, before) && before[key] === undefined ? undefined : true
+    if (ingressSwitches.includes(key)) holder[key] ??= true
     else if (key === 'image' && isSame && holder[key] !== undefined)
       holder[key] = keptImage(holder['client'], String(holder[key]), String(before[key]))
     else if (key !== 'image' && isSame && before[key] === undefined) delete holder[key]
@@ -54,13 +52,6 @@ export function withRunningDefaults(
       holder[key] = new Date(nowMs + firstStartMs).toISOString()
   }
   return { ...stack, components }
-}
-
-/** Both come from the same schema, which orders their keys. `up --free-ports` may have moved the ports of the running one. */
-function isSameIngress(wanted: object, running: object): boolean {
-  const ignored = Object.fromEntries(['listen', ...ingressSwitches].map((key) => [key, undefined]))
-  const [one, other] = [wanted, running].map((ingress) => JSON.stringify({ ...ingress, ...ignored }))
-  return one === other
 }
 
 /** `images` of the environment may have moved the default to a mirror, or pinned it to a digest. */

@@ -62,18 +62,3 @@ function mayOwnVolumes({ body }: Pick<Resource, 'body'>): boolean {
   const spec = JSON.stringify(objectBody(body).spec ?? {})
   return /"(\w*storage\w*|\w*volumeClaim\w*|persistence|volume)":/i.test(spec) && !spec.includes('"deleteClaim":false')
 }
-
-/**
- * Warns that `down` may delete a password that a chart generated. Windlass up to format 4 did not annotate such
- * Secrets, so `down` cannot recognise them and retain them with the data.
- */
-export function unmarkedSecrets({ components }: ComponentKinds, removed: readonly Resource[]): readonly string[] {
-  if (!removed.some(({ id }) => /\/(StatefulSet|PersistentVolumeClaim)\//.test(id))) return []
-  const secrets = removed.filter((one) => isSecret(one) && !isKept(one) && components[one.component]?.kind === 'chart')
-  return [...Map.groupBy(secrets, ({ component }) => component).values()]
-    .filter((ofChart) => ofChart.every((one) => annotationsOf(one)[generatedAnnotation] === undefined))
-    .map(
-      (ofChart) =>
-        `A password that a chart has generated in ${ofChart.map(({ id }) => objectName(id)).join(', ')} may be left only in the history, from which the next deploy restores it.`,
-    )
-}

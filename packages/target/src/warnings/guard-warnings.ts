@@ -5,19 +5,6 @@ import { objectName } from '../resource-id.ts'
 
 /* Warnings that a guard against a second signer or writer in a cluster may not work. */
 
-/**
- * Warns about pods that still run the failover guard of 0.1.0, which mistakes a rejected key for a missing repository.
- * Pods keep their original script when Windlass is upgraded.
- */
-export function outdatedGuards(resources: readonly Resource[]): readonly string[] {
-  return resources.flatMap(({ component, body }) => {
-    const guard = objectBody(body).spec?.template?.spec?.initContainers?.[0]
-    const script = String(guard?.command)
-    if (guard?.name !== 'guard' || !script.includes('restic') || script.includes('no_repository')) return []
-    return `${component} has the failover guard of Windlass 0.1.0, which lets it start if the key of its copies is revoked. Change one of its variables to renew the guard.`
-  })
-}
-
 /** Warns when a release removes `lastVote` from nodes in a cluster. The local target has its own warning, with the height. */
 export function unguardedVotes(running: readonly Resource[], wanted: readonly Resource[]): readonly string[] {
   return running

@@ -6,7 +6,6 @@ import { readStopRecord } from '@windlass/rollout/stop-record'
 import { defaultEnvironment } from '@windlass/stack/description'
 import { endangeredBackups } from '@windlass/stack/loss-warnings'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
-import { unmarkedSecrets } from '@windlass/target/data-warnings'
 import type { ObservedResource } from '@windlass/target/observation'
 import type { RecordStore } from '@windlass/target/record-store'
 import { replacedDataNotes } from '../backups/replaced-data-notes.ts'
@@ -30,7 +29,7 @@ export async function down(options: DownFlags, context: CommandContext): Promise
   if (options.leave) return (await import('../adopt/leave.ts')).leave(options, context)
   await using target = await openRunningTarget({ ...options, deletesData: options.volumes }, context, 'down')
   if (options.volumes && target.place === undefined) await refuseDeletingExternals(target.records, context)
-  await (options.volumes ? warnOfLostBackups : warnOfLosses)(target, context)
+  await (options.volumes ? warnOfLostBackups : warnOfRolledBackFiles)(target, context)
   const withoutLedger = options.volumes ? [] : await awaitRescues(target, options, context)
   const question = options.volumes
     ? 'Stop everything and DELETE ALL DATA, including the history?'
@@ -113,13 +112,11 @@ async function warnOfLostBackups({ records }: OpenedTarget, context: CommandCont
 const rolledBackCompose =
   '`docker compose up` would run the version that was rolled back, and its migrations. Change your files back first, and pass --build.'
 
-/** Names what may be lost although the data is to be kept. */
-async function warnOfLosses({ records, place }: OpenedTarget, context: CommandContext): Promise<void> {
+/** Warns that the compose files may still describe a version that was rolled back. */
+async function warnOfRolledBackFiles({ records }: OpenedTarget, context: CommandContext): Promise<void> {
   const { releases } = await readHistory({ records, signal: context.interruption.drain })
   const release = expectedRelease(releases)
   const stack = stackSchema.safeParse(release?.description).data
-  const resources = release?.rendered.resources ?? []
-  if (place !== undefined && stack) sayWarningLines(unmarkedSecrets(stack, resources), context)
   const isRolledBack = release?.intent.kind === 'rollback' || releases.at(-1)?.status === 'rolled-back'
   const hasCompose = Object.values(stack?.components ?? {}).some(({ kind }) => kind === 'compose')
   if (isRolledBack && hasCompose) sayWarningLines([rolledBackCompose], context)

@@ -1,8 +1,7 @@
 import { renderKubernetes } from '@windlass/render/kubernetes/render-kubernetes'
 import { backupWarnings, endangeredBackups } from '@windlass/stack/loss-warnings'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
-import { ownsVolumes, replacedSecrets, unmarkedSecrets } from '@windlass/target/data-warnings'
-import { outdatedGuards } from '@windlass/target/guard-warnings'
+import { ownsVolumes, replacedSecrets } from '@windlass/target/data-warnings'
 import type { Resource } from '@windlass/target/resource'
 import { expect, test } from 'vitest'
 import { failoverWarnings } from '../commands/backups/failover.ts'
@@ -12,7 +11,6 @@ import { chartsWithSameValues } from './loss-warnings.ts'
 const copies = { to: 's3:https://example.org/shop', password: { from: 'env', variable: 'PASSWORD' } }
 const db = { kind: 'database', image: 'db:1', ports: { sql: 5432 }, backup: { method: 'copy', copies } }
 const api = { kind: 'service', image: 'api:1' }
-const inTwoClusters = { cluster: 'us', failover: { active: 'us' } }
 
 function stackOf(components: object, settings: object = {}): Stack {
   const target = { kubernetes: { context: 'main', namespace: 'shop' } }
@@ -39,13 +37,6 @@ test('deleting all data warns of archives, and of copies whose password only Win
   expect(warningsOf({ method: 'archive', image: 'dump:1', size: '1Gi' })).toEqual(saying('archives of db are deleted'))
   expect(warningsOf({ method: 'copy', copies: { ...copies, password } })).toEqual([])
   expect(warningsOf({ method: 'snapshot' })).toEqual([])
-})
-
-test('only a guard that cannot tell a missing repository is outdated', () => {
-  const present = resourcesOf(stackOf({ db }, inTwoClusters))
-  const earlier = JSON.parse(JSON.stringify(present).replaceAll('no_repository', '')) as Resource[]
-  expect(outdatedGuards(present)).toEqual([])
-  expect(outdatedGuards(earlier)).toEqual(saying('db has the failover guard of Windlass 0.1.0'))
 })
 
 test('backups warn of a volume in use, and of data that they leave out', () => {
@@ -84,16 +75,6 @@ test('new values of a chart explain those of its Secret', () => {
   expect(chartsWithSameValues(after, before)).toEqual([])
   const changed = resourcesOf(chartOf({ ...secret, data: { key: 'Mg==' } }))
   expect(replacedSecrets(after, changed, resourcesOf(chartOf(secret)), [])).toEqual([])
-})
-
-test('a removal warns of passwords that do not stay with the data', () => {
-  const claim = { apiVersion: 'v1', kind: 'PersistentVolumeClaim' }
-  const warningsWith = (annotations: object) => {
-    const stack = chartOf(...[claim, secret].map((one) => ({ ...one, metadata: { name: 'pg', annotations } })))
-    return unmarkedSecrets(stack, resourcesOf(stack))
-  }
-  expect(warningsWith({})).toEqual(saying('Secret pg'))
-  expect(warningsWith({ 'helm.sh/resource-policy': 'keep' })).toEqual([])
 })
 
 test.each([

@@ -8,7 +8,7 @@ import type { Component } from '@windlass/stack/component'
 import { backupWarnings } from '@windlass/stack/loss-warnings'
 import { type Stack, stackSchema } from '@windlass/stack/stack'
 import { replacedSecrets } from '@windlass/target/data-warnings'
-import { outdatedGuards, uncheckedVotes, unguardedVotes } from '@windlass/target/guard-warnings'
+import { uncheckedVotes, unguardedVotes } from '@windlass/target/guard-warnings'
 import type { DescribedRelease } from '@windlass/target/holders-of'
 import { givenNameOf, selectorOfAdoptedService, serviceSelects } from '@windlass/target/object-traits'
 import type { Rendered, Resource } from '@windlass/target/resource'
@@ -64,7 +64,6 @@ export function lossWarnings(stack: Stack, warn: (text: string) => void): Precau
       ...uncheckedBalancers(rendered, restartedIds, checkedWorkloads(stack.components)),
       ...(plan.intent.kind === 'rollback' ? [] : lateMigrationWarnings({ rendered, description: stack }, restartedIds)),
       ...danglingIngresses(removed, plan.rendered.resources),
-      ...outdatedGuards(plan.rendered.resources),
     ]
     const tell = isDryRun ? say : warn
     for (const warning of warnings) tell(warning)

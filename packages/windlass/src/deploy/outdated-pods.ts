@@ -3,9 +3,8 @@ import { describeError } from '@windlass/errors/describe-error'
 import { systemClock } from '@windlass/facts/clock'
 import type { SecretSource } from '@windlass/stack/secret'
 import type { Stack } from '@windlass/stack/stack'
-import type { DescribedRelease } from '@windlass/target/holders-of'
-import { electsMaster, followsPassword } from '@windlass/target/pod-traits'
 import type { CommandContext } from '../command.ts'
+import { outdatedWorkloads } from '../conversions/outdated-workloads.ts'
 import type { Running } from '../load/running-release.ts'
 import { sayWarningLines } from '../reporters/warning-lines.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
@@ -16,26 +15,7 @@ const queryTimeoutMs = 15_000
 
 type Components = Stack['components']
 
-/** Lists the caches whose pods come from an earlier Windlass and would gain from new ones, with the drawback of those pods. */
-export function outdatedCaches({
-  description,
-  rendered,
-}: DescribedRelease): readonly { readonly name: string; readonly drawback: string }[] {
-  const components = componentsOf(description)
-  return rendered.resources.flatMap((resource) => {
-    const name = resource.component
-    const cache = components[name]
-    if (cache?.kind !== 'cache' || !resource.id.startsWith('apps/v1/StatefulSet/')) return []
-    const isReplicated = cache.replicas > 1
-    if ((isReplicated || mayRotate(cache.password)) && followsPassword(resource) === undefined)
-      return { name, drawback: 'neither hand over before a stop nor follow a new password' }
-    if (isReplicated && electsMaster(resource) === undefined)
-      return { name, drawback: 'can lose data if they all restart, or if the master loses its volume' }
-    return []
-  })
-}
-
-/** Names the pods in a cluster that have an old secret or old scripts, and the commands that replace them. */
+/** Names the pods in a cluster that have an old secret or an outdated Windlass, and the commands that replace them. */
 export async function outdatedPodNotes(
   { target, release }: Running,
   windlass: (command: string) => string,
@@ -43,16 +23,14 @@ export async function outdatedPodNotes(
 ): Promise<readonly string[]> {
   if (target.place === undefined || release === undefined) return []
   const signal = AbortSignal.any([drain, AbortSignal.timeout(queryTimeoutMs)])
-  const ofCaches = outdatedCaches(release).map(
-    ({ name, drawback }) =>
-      `${name} has the pods of an earlier Windlass, which ${drawback}. \`${windlass('deploy --update-images')}\` replaces them.`,
-  )
-  if (!mayRotate(release.description)) return ofCaches
+  const outdated = outdatedWorkloads(release).join(', ')
+  const ofVersions = outdated ? [`The pods of ${outdated} are those of an outdated Windlass. \`${windlass('deploy --update-images')}\` renews them.`] : []
+  if (!mayRotate(release.description)) return ofVersions
   const ofSecrets = await target.place.changedSecrets(signal).then(
     (changed) => secretNotes(changed, componentsOf(release.description), windlass),
     (error) => [`Whether pods have old secrets is unknown: ${describeError(error).message}`],
   )
-  return [...ofCaches, ...ofSecrets]
+  return [...ofVersions, ...ofSecrets]
 }
 
 function secretNotes(

@@ -12,6 +12,7 @@ import type { Stack } from '@windlass/stack/stack'
 import { canonicalJson } from '@windlass/target/canonical-json'
 import type { Rendered } from '@windlass/target/resource'
 import { type Resource, secretSourcesAnnotation } from '@windlass/target/resource'
+import { outdatedWorkloads } from '../conversions/outdated-workloads.ts'
 import { codeOptionsOf } from '../load/code-options.ts'
 import { readComposeProjects } from '../load/compose-projects.ts'
 import { readSources } from '../load/read-sources.ts'
@@ -23,7 +24,6 @@ import { checkControllerPods } from './check-controller-pods.ts'
 import { keepClientDefaults, withDefaultsOfChangedJobs } from './client-defaults.ts'
 import { refuseDamagedSecrets } from './damaged-secrets.ts'
 import type { DeployOptions } from './deploy-options.ts'
-import { outdatedCaches } from './outdated-pods.ts'
 import { renderDescription } from './render-description.ts'
 import { startRulesOf } from './start-rules.ts'
 import { unusedVariables } from './unused-variables.ts'
@@ -110,7 +110,7 @@ async function readAndRender(
     signal,
   })
   const running = present ?? expectedRelease(releases)
-  const outdated = running && flags.updateImages ? outdatedCaches(running).map(({ name }) => name) : []
+  const outdated = running && flags.updateImages ? outdatedWorkloads(running) : []
   const updated = outdated.filter((name) => flags.component?.includes(name) ?? true)
   const rendered = await renderStack(stack, running && { ...running, updated }, present ?? latestRelease(releases))
   sayWarnings(await checkControllerPods({ stack, rendered, running }, target.place, signal), context)

@@ -4,7 +4,6 @@ import { alertBounds } from '@windlass/interfaces/alert-bounds'
 import type { CallReply } from '@windlass/interfaces/caller'
 import type { AddressLimits } from '@windlass/interfaces/daily-limit'
 import {
-  conditionsOf,
   type DetectorCondition,
   type MonitorStatus,
   type StreamStatus,
@@ -204,7 +203,7 @@ export async function askDetectors(options: AskedRelease): Promise<{
   readonly topics: readonly string[]
 }> {
   const statuses = await askStatuses(options)
-  const own = statuses.flatMap((asked) => conditionsOf(asked.status).map((one) => conditionFinding(one, asked)))
+  const own = statuses.flatMap((asked) => (asked.status.conditions ?? []).map((one) => conditionFinding(one, asked)))
   // Every replica of an API reports the same about the consumers.
   const streams = statuses.filter(
     (one) =>
