@@ -68,10 +68,7 @@ export async function startNode(options: {
   let describe: (() => Promise<NodeStatus>) | undefined
   addHealthRoutes(metricsServer.app, health)
   addMetricsRoute(metricsServer.app, { path: '/metrics', metrics })
-  metricsServer.app.get(
-    nodeStatusPath,
-    async (_, reply) => describe?.() ?? reply.code(503).send(),
-  )
+  metricsServer.app.get(nodeStatusPath, async (_, reply) => describe?.() ?? reply.code(503).send())
   let streamSnapshot: (() => AsyncGenerator<Uint8Array>) | undefined
   addSnapshotRoute(metricsServer, () => streamSnapshot?.())
   let handover: HandoverParts | undefined

@@ -68,7 +68,7 @@ export async function startDetector(options: StartDetectorOptions): Promise<Runn
   const { config, logger, now = Date.now } = options
   const watches = await loadWatches(config.monitors ?? [])
   await using started = new AsyncDisposableStack()
-  // Earlier versions (up to format 2) let other users of the machine read these.
+  // Existing folders may be open to other users of the machine.
   for (const name of await readdir(config.dataDir).catch(mayFail({ fallback: [] })))
     if (ownFolders.includes(name)) restrictToOwner(join(config.dataDir, name))
   const stop = new AbortController()

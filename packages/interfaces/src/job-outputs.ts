@@ -32,7 +32,7 @@ export function parseOutputs(
 
 /**
  * All values in a file of outputs, and the number of the first line that may be the rest of the value above it. With `isVerbatim`,
- * quotes and comments stay part of a value, as they did in earlier versions of Windlass (up to format 4).
+ * quotes and comments stay part of a value, as they may in the outputs that a release has stored.
  */
 export function writtenOutputs(
   text: string | undefined,

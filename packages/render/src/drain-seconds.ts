@@ -24,7 +24,7 @@ export function withSavingDatabases(stack: Stack, described: Stack): Stack {
   return { ...stack, components: Object.fromEntries(components) }
 }
 
-/** Returns the time that the stack file sets, if any. `localPods` has it on both targets; older descriptions have only the `resolved` one. */
+/** Returns the time that the stack file sets, if any. `localPods` has it on both targets; a stored description may have only the `resolved` one. */
 function writtenSeconds({ localPods }: Stack, name: string, resolved: number): number | undefined {
   return localPods?.[name]?.drainSeconds ?? (resolved === schemaSeconds ? undefined : resolved)
 }

@@ -13,7 +13,7 @@ export interface StackFinding {
   readonly hint: string
   /** Defaults to `error`. */
   readonly severity?: Severity
-  /** `check` reports this warning as a note, which `--strict` ignores, because earlier versions accepted the file. */
+  /** `check` reports this warning as a note, which `--strict` ignores. */
   readonly isNote?: true
   /** The warning describes a limit that no edit of the file lifts, so only `check` reports it. */
   readonly isStanding?: true

@@ -11,7 +11,7 @@ const drillSchema = z.object({
   atMs: z.number(),
   from: z.enum(backupPlaces),
   isProven: z.boolean(),
-  /** Whether the backup could be read; omitted by earlier versions (up to format 3). */
+  /** Whether the backup could be read, if that was recorded. */
   isRestored: z.boolean().optional(),
   /** Why the restored data is not proven, or what proves it. */
   detail: z.string(),

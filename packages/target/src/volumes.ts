@@ -31,7 +31,7 @@ export const dataBreakSchema = z.object({
   atMs: z.number(),
   /** The replica continues with the data that it had at this time. */
   dataMs: z.number().optional(),
-  /** Whether `atMs` is the start of a restore, whose files are therefore younger. Earlier versions (up to format 7) did not record the end. */
+  /** Whether `atMs` is the start of a restore, whose files are therefore younger. */
   isEndUnknown: z.boolean().optional(),
 })
 
@@ -61,7 +61,7 @@ export interface FoundBackup {
   readonly isForeign?: boolean | undefined
   /** Whether it holds a dump, and no files. */
   readonly isDump?: boolean | undefined
-  /** A reason for doubt: its files `changed` while they were copied, or an earlier version (up to format 6) left that `unchecked`. */
+  /** A reason for doubt: its files `changed` while they were copied, or that was left `unchecked`. */
   readonly consistency?: 'changed' | 'unchecked' | undefined
 }
 

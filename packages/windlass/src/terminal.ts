@@ -69,7 +69,7 @@ function outputTo(stream: NodeJS.WriteStream): Output {
     stream,
     abandoned: abandoned.signal,
     write: (text) => {
-      // A release of an earlier version (up to format 3) may have a password in the destination of its copies, and many commands show releases.
+      // A stored release may have a password in the destination of its copies, and many commands show releases.
       if (!abandoned.signal.aborted) stream.write(withoutPasswords(text))
     },
   }

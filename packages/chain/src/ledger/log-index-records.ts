@@ -3,7 +3,7 @@ import { keccak256 } from '../crypto/keccak256.ts'
 import type { RecordWrite } from './database.ts'
 
 const indexKey = Buffer.from('l')
-/** Lowest height from which on every block is indexed. Data directories of older versions (up to format 1) lack this record. */
+/** Lowest height from which on every block is indexed. Without this record, none is. */
 export const indexedFromKey = Buffer.from('L')
 const digestBytes = 8
 /** Matches any log. */

@@ -35,7 +35,7 @@ export class LogIndex implements AsyncDisposable {
     this.#indexedFrom = indexedFrom
   }
 
-  /** Opens the index. Blocks stored by an earlier version (up to format 1) are indexed in the background, newest first. */
+  /** Opens the index. The stored blocks that it lacks are indexed in the background, newest first. */
   static async open(store: ChainStore): Promise<LogIndex> {
     const stored = await store.record(indexedFromKey)
     const indexedFrom = stored ? Buffer.from(stored).readBigUInt64BE() : await heightAbove(store)

@@ -26,8 +26,6 @@ test('a new peer gets the pool, also behind a gap, and a peer with another genes
   await expect.poll(stranger.status).toMatchObject({ details: { otherChains: [{ genesisHash }] } })
   await using second = await startTestNode({ ...named('second'), bootstrapPeers })
   await expect.poll(second.status).toMatchObject({ poolTransactions: 2 })
-  // The commands of 0.4.0 ask without the header, and reject unknown fields.
-  expect(await (await fetch(`${second.metrics.url}/status`)).json()).not.toHaveProperty('details')
 })
 
 test('only a peer is served, within its limit, and an unreadable announcement is an offence', async () => {

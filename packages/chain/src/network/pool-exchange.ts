@@ -10,8 +10,8 @@ import { readHash, readMessage } from './rlp-fields.ts'
 import type { PeerConnection } from './transport.ts'
 
 /*
- * Gossip sends a transaction once, to the peers of that moment. This exchange delivers what gossip has missed. A node of 0.4.0 or
- * earlier rejects both protocols, which does not affect its connection.
+ * Gossip sends a transaction once, to the peers of that moment. This exchange delivers what gossip has missed. A peer may reject
+ * both protocols, which does not affect its connection.
  */
 
 /** The request lists hashes of pending transactions, and the response lists those that the peer lacks. */

@@ -8,6 +8,7 @@ import { mayFail } from '@windlass/errors/may-fail'
 import type { Removal } from '@windlass/interfaces/block-removal'
 import { jsonIn } from '@windlass/interfaces/json-text'
 import { z } from 'zod'
+import { currentHeightRecord } from '../conversions/height-record.ts'
 import { keccak256 } from '../crypto/keccak256.ts'
 import { headerOfSerialized } from '../ledger/encoding/block-encoding.ts'
 import type { Ledger, RemovedBlocks } from '../ledger/ledger.ts'
@@ -158,15 +159,11 @@ async function writeHeight(path: string, height: bigint): Promise<void> {
   await writeFile(path, JSON.stringify({ version: 1, height: Number(height) }), { flush: true }).catch(mayFail())
 }
 
-/** Version 0.7.0 wrote the bare number. */
-const heightRecordSchema = z.union([
-  z.object({ version: z.literal(1), height: z.int().min(0) }).transform(({ height }) => height),
-  z.int().min(0),
-])
+const heightRecordSchema = z.object({ version: z.literal(1), height: z.int().min(0) })
 
 async function readHeight(path: string): Promise<bigint | undefined> {
   const text = await readFile(path, 'utf8').catch(mayFail({ fallback: '' }))
-  const height = heightRecordSchema.safeParse(jsonIn(text)).data
+  const height = heightRecordSchema.safeParse(currentHeightRecord(jsonIn(text))).data?.height
   return height === undefined ? undefined : BigInt(height)
 }
 

@@ -39,7 +39,7 @@ export async function makeRoomForTransfer(
     'limits.memory': limits.memory,
     pods: '1',
   }
-  // Earlier versions (up to format 4) also limited the storage, which leaves no room for a second volume.
+  // A limit on storage is dropped, because it leaves no room for a second volume.
   const hard = Object.fromEntries(
     Object.entries(ofPod).map(([key, amount]) => {
       const present = quantityOf(String(body.spec?.hard?.[key] ?? 0))

@@ -103,7 +103,7 @@ export function stageRecords({ release, journal, state }: ReleaseRecords): {
 function failureOf(options: Described): NonNullable<Rollout['failure']> {
   const { release, verdict } = options
   const { failure, paragraph = '', evidence, status } = release
-  // During its rollback, and up to format 5, a release has only the finding of its failed step.
+  // Without a verdict, as during its rollback, a release has only the finding of its failed step.
   const found = partsOfFinding({ finding: failure?.detail ?? 'Its command ended before the release was complete.' })
   return {
     component: failure?.component ?? verdict?.cause?.component,

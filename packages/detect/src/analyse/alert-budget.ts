@@ -56,7 +56,7 @@ const recentSeconds = 3
 const recentTransactions = 4
 const transactions = 5
 const counters = 6
-/** Snapshots of earlier versions (up to format 2) have more counters. */
+/** The size of their region in a snapshot, of which the rest is unused. */
 const storedCounters = 38
 
 export interface Candidate {

@@ -229,7 +229,7 @@ type Tally = z.output<typeof storedSchema>
 class ReplayedAlerts {
   #tally: Tally | undefined
 
-  /** @param stored What {@link stored} returned; earlier versions (up to format 5) stored nothing. */
+  /** @param stored What {@link stored} returned, if anything. */
   constructor(stored?: unknown) {
     this.#tally = storedSchema.safeParse(stored).data
   }

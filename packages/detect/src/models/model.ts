@@ -44,7 +44,7 @@ export function scoreTransactions(model: Model, subjects: readonly FeatureSubjec
   return { scores: scoreByModel(model, rows), rows }
 }
 
-/** Returns whether a model scores payments by their size and their payer's habits. Forests up to version 0.4.0 do not. */
+/** Returns whether a model scores payments by their size and their payer's habits. */
 export function scoresPayments({ kind, features }: TrainedModel): boolean {
   return kind === 'isolation-forest' && features.includes('over_largest')
 }

@@ -1,10 +1,5 @@
 import { mayFail } from '@windlass/errors/may-fail'
-import {
-  type DetectorCondition,
-  type MonitorStatus,
-  type SourceStatus,
-  type StreamStatus,
-} from '@windlass/interfaces/stream-status'
+import type { DetectorCondition, MonitorStatus, SourceStatus, StreamStatus } from '@windlass/interfaces/stream-status'
 import { pause } from '../read/waiting/wait.ts'
 import type { ConsumerReport, ConsumerReports } from '../store/redis/consumer-reports.ts'
 

@@ -114,7 +114,6 @@ export class Outbox {
     for (const suffix of ['', temporarySuffix]) deleteOwn(`${this.#pathOf(delivery)}${suffix}`)
   }
 
-  /** Earlier versions (up to format 4) would send every `.json` file as an alert. */
   #pathOf({ id, withdraws }: Delivery): string {
     return join(this.#directory, `${id}.${withdraws === undefined ? 'json' : 'withdrawal'}`)
   }

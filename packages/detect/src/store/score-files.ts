@@ -91,7 +91,7 @@ export class ScoreFiles implements ScoreLog {
     return { bytes }
   }
 
-  /** Earlier versions (up to format 2) wrote no index. Otherwise the first look-up after an upgrade would wait for it. */
+  /** Completes missing indexes in the background, so that the first look-up does not wait for them. */
   async #indexEarlier(days: readonly string[]): Promise<void> {
     for (const day of days.toReversed()) if (!this.#isClosed) await completeIndex(this.#pathOf(day)).catch(mayFail())
   }
@@ -135,7 +135,7 @@ function indexEntries(lines: Buffer, startBytes: number): Buffer {
   return Buffer.concat(entries)
 }
 
-/** Adds the lines to the index that it lacks: all of an earlier version (up to format 2), or the last ones before a crash. */
+/** Adds the lines to the index that it lacks, such as the last ones before a crash. */
 async function completeIndex(path: string): Promise<Buffer> {
   const stored = await readFile(indexOf(path)).catch(mayFail({ fallback: Buffer.alloc(0) }))
   const known = stored.subarray(0, stored.length - (stored.length % entryBytes))

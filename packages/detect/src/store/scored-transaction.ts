@@ -53,7 +53,7 @@ export const scoredTransactionSchema = z.object({
   /** `null` if the transaction is not an anomaly. */
   severity: z.enum(severities).nullable(),
   contributions: z.array(contributionSchema),
-  /** Feature values by name; absent if an earlier version (up to format 1) scored the transaction. */
+  /** Feature values by name, if they were recorded. */
   features: z.record(z.string(), z.number()).optional(),
   /** The address that gained most, or was allowed to take tokens; absent for a plain payment. */
   beneficiary: z.string().optional(),
@@ -70,7 +70,7 @@ export const scoredTransactionSchema = z.object({
   amounts: z.array(amountSchema).readonly().optional(),
   /**
    * Who paid what to whom in the end, which is what a label covers. Without an alert, these are the payments of own addresses.
-   * Only alerts have them up to 0.6.0, and none up to 0.4.0.
+   * A stored transaction may lack them.
    */
   payments: z.array(paymentSchema).readonly().optional(),
   /** The daily limit of the own address that pays. */

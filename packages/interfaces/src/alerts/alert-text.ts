@@ -9,7 +9,7 @@ export const namedMatches = 5
 
 const matchSchema = z.object({ hash: z.string(), explanation: z.string().optional() })
 
-/** The matches that one alert stands for. Summaries of earlier versions (up to format 5) lack `latest` and `blocks`. */
+/** The matches that one alert stands for. A stored summary may lack `latest` and `blocks`. */
 export const alertSummarySchema = z.object({
   matches: z.int(),
   hashes: z.array(z.string()),
@@ -31,7 +31,7 @@ export function matchLine({ hash, explanation }: z.infer<typeof matchSchema>): s
   return explanation === undefined ? hash : `${hash}: ${explanation}`
 }
 
-/** The fields of a detector's alert that are shown to people. Detectors of earlier versions (up to format 5) lack some. */
+/** The fields of a detector's alert that are shown to people. */
 export const shownAlertSchema = z.object({
   hash: z.string(),
   severity: severitySchema,

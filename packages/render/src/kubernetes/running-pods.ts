@@ -5,7 +5,7 @@ import { canonicalJson, digestOf } from '@windlass/target/canonical-json'
 import type { Rendered } from '@windlass/target/resource'
 import type { IStatefulSet } from 'kubernetes-models/apps/v1'
 import type { IService } from 'kubernetes-models/v1'
-import { withoutStoredDefaults } from '../defaults.ts'
+import { withoutStoredDefaults } from '../conversions/stored-defaults.ts'
 import { changesDrainSeconds } from '../drain-seconds.ts'
 import { type KubernetesObject, resourceId } from '../object/object.ts'
 

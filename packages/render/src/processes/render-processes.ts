@@ -184,7 +184,7 @@ function idOf(stack: Stack, component: string): string {
   return `processes/${originalNameOf(stack, component)}`
 }
 
-/** The schedule and the backup of a component as it is described. A stack without a watcher has neither, as in earlier releases. */
+/** The schedule and the backup of a component as it is described. A stack without a watcher has neither. */
 function watchedWorkOf(stack: Stack, name: string): Pick<ProcessSet, 'schedule' | 'backup'> {
   const component = stack.components[name]
   if (component === undefined || !Object.values(stack.components).some(({ kind }) => kind === 'watcher')) return {}

@@ -209,7 +209,13 @@ it('names what a ready detector cannot do', async () => {
   await deploy({ resources, workloads: withDetector }, { until: 'applied' })
   await clock.sleep({ ms: 60_000, signal })
   const sources = [{ kind: 'blocks', name: 'a.csv', phase: 'done', transactionsScored: 1, damage: 'line 3 is skipped' }]
-  const status = { model: null, sources, transactionsScored: 1, anomalies: 0, conditions: [{ kind: 'impaired', text: 'Redis refuses writes' }] }
+  const status = {
+    model: null,
+    sources,
+    transactionsScored: 1,
+    anomalies: 0,
+    conditions: [{ kind: 'impaired', text: 'Redis refuses writes' }],
+  }
   const call = target.call.bind(target)
   target.call = async (options) =>
     options.component === 'app' ? { status: 200, body: JSON.stringify(status) } : call(options)

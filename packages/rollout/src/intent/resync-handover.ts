@@ -1,5 +1,6 @@
 import type { DataResult } from '@windlass/data/data-task'
 import type { CodedError } from '@windlass/errors/coded-error'
+import { mayFail } from '@windlass/errors/may-fail'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { askHandover, type OwnNode } from '@windlass/facts/handover'
 import { blocksInWords, copyNames, type Handover } from '@windlass/interfaces/block-removal'
@@ -82,7 +83,9 @@ function termsWithoutAnswer({ name, measure, hasPeers, acceptsLoss }: ResyncedNo
 /** Finds out which of the blocks since a resync its undo would lose. Throws `ROLLOUT_CANNOT_RESYNC` unless the user accepts that. */
 export async function undoTerms(node: ResyncedNode): Promise<ResyncTerms> {
   const { name, measure, acceptsLoss } = node
-  const handover = node.isStopped || measure?.hasKept === false ? undefined : await askHandover(node, 'check')
+  const isAsked = !node.isStopped && measure?.hasKept !== false
+  // An outdated node must not block the way back.
+  const handover = isAsked ? await askHandover(node, 'check').catch(mayFail({ signal: node.signal })) : undefined
   const height = handover?.height ?? measure?.height ?? 0
   const blocks = height === 0 ? undefined : blocksInWords(1, height)
   const kept = `the copy is ${copyNames.undo} in its data directory`

@@ -19,7 +19,7 @@ const incidentSchema = z.object({
       absentLooks: z.int().optional(),
     }),
   ),
-  /** The replica faults already reported. For incidents stored in format 4 or earlier, the next poll fills this in. */
+  /** The replica faults already reported. If they are missing, the next poll fills them in. */
   faults: z.array(z.object({ replica: z.string(), kind: z.string(), seenAtMs: z.number() })).default([]),
   sinceMs: z.number(),
   reportedAtMs: z.number(),

@@ -6,7 +6,7 @@ import type { WatchState } from './watch-state.ts'
 
 /**
  * Adds a snapshot to what the watcher remembers, and returns the snapshot with that as its baseline. The record of the release
- * is not enough: an earlier Windlass (up to format 4) wrote none, and a validator usually gets its power after it was deployed.
+ * is not enough: it may be missing, and a validator usually gets its power after it was deployed.
  */
 export function withRemembered(state: WatchState, snapshot: ReleaseSnapshot): ReleaseSnapshot {
   const { releases = [], chains, routes, observation, survey, baseline: recorded } = snapshot

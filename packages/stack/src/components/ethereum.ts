@@ -34,7 +34,7 @@ const validatorClients = {
   teku: { image: consensusClients.teku.image, program: 'teku' },
 } as const
 
-/** Defaults of earlier versions of Windlass (up to format 3), which running clients keep. */
+/** Former defaults, which running clients keep. */
 const formerTags: Readonly<Record<string, string>> = {
   reth: 'v1.11.1',
   besu: '26.8.1',

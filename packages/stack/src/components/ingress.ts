@@ -105,9 +105,7 @@ export const ingressSchema = z
     healthChecks: z
       .boolean()
       .optional()
-      .describe(
-        'On one machine: pass over replicas that are down, and with a watcher wrong nodes; on by default',
-      ),
+      .describe('On one machine: pass over replicas that are down, and with a watcher wrong nodes; on by default'),
     graceful: z
       .boolean()
       .optional()

@@ -14,7 +14,7 @@ export function writtenRegistry(description: unknown, { environment, cluster = '
   return holders.map((path) => valueAt(description, [...path, 'registry'])).find((one) => one !== undefined)
 }
 
-/** Whether the place itself names a registry. Files of earlier versions (up to format 3) have only that of `ci`, and keep their defaults. */
+/** Whether the place itself names a registry. With only that of `ci`, backups keep their default image. */
 export function namesRegistry(description: unknown, place: EnvironmentChoice): boolean {
   return writtenRegistry({ environments: valueAt(description, ['environments']) }, place) !== undefined
 }

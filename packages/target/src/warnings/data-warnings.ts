@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { generatedAnnotation, isSetValuesId, type Resource, storedValuesAnnotation } from '../resource.ts'
+import { isSetValuesId, type Resource, storedValuesAnnotation } from '../resource.ts'
 import { objectBody } from '../resource-body.ts'
 import { objectName } from '../resource-id.ts'
 
@@ -12,7 +12,6 @@ interface ComponentKinds {
 
 const isSecret = ({ id }: Resource) => id.startsWith('v1/Secret/')
 const annotationsOf = ({ body }: Resource) => objectBody(body).metadata?.annotations ?? {}
-const isKept = (resource: Resource) => annotationsOf(resource)['helm.sh/resource-policy'] === 'keep'
 
 /**
  * Warns when a release overwrites the Secrets of a chart or manifests. The plan would not show this, as it hides their

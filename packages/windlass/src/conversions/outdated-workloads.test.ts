@@ -28,7 +28,10 @@ test.each([
 ])('a workload with %s is outdated until it is updated', async (_, present, earlier, names) => {
   const rendered = JSON.parse(JSON.stringify(await renderStack(stack)).replaceAll(present, earlier))
   const outdatedAfter = async (updated: readonly string[]) =>
-    outdatedWorkloads({ description: stack, rendered: await renderStack(stack, { description: stack, rendered, updated }) })
+    outdatedWorkloads({
+      description: stack,
+      rendered: await renderStack(stack, { description: stack, rendered, updated }),
+    })
   expect(await outdatedAfter([])).toEqual(names)
   expect(await outdatedAfter(names)).toEqual([])
 })

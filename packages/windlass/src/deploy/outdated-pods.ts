@@ -24,7 +24,11 @@ export async function outdatedPodNotes(
   if (target.place === undefined || release === undefined) return []
   const signal = AbortSignal.any([drain, AbortSignal.timeout(queryTimeoutMs)])
   const outdated = outdatedWorkloads(release).join(', ')
-  const ofVersions = outdated ? [`The pods of ${outdated} are those of an outdated Windlass. \`${windlass('deploy --update-images')}\` renews them.`] : []
+  const ofVersions = outdated
+    ? [
+        `The pods of ${outdated} are those of an outdated Windlass. \`${windlass('deploy --update-images')}\` renews them.`,
+      ]
+    : []
   if (!mayRotate(release.description)) return ofVersions
   const ofSecrets = await target.place.changedSecrets(signal).then(
     (changed) => secretNotes(changed, componentsOf(release.description), windlass),

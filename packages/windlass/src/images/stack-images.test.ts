@@ -148,7 +148,16 @@ test('a release keeps the images of an earlier Windlass until it is asked for ne
   expect(calls()).toBe('')
 })
 
-test('it keeps them with a warning if the registry has lost them or is down', async () => {
+test('a deploy gives only the watcher the image of this version unasked', async () => {
+  const watcher = { kind: 'watcher' }
+  const { provide, release } = await project({ node, watcher })
+  await release({ node: { ...node, image: older }, watcher: { ...watcher, image: older.replace('node', 'watcher') } })
+  const statesWith = async (options: ImageOptions) => (await provide(options)).images.map(({ state }) => state)
+  expect(await statesWith({})).toEqual(['kept', 'kept'])
+  expect(await statesWith({ updatesWatcher: true })).toEqual(['kept', 'build'])
+})
+
+test('a release keeps its images with a warning if the registry has lost them or is down', async () => {
   const { provide, release, registry, server, stderr } = await project({ node })
   await release({ node: { ...node, image: older } })
   registry.digests.clear()

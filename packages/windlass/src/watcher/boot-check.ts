@@ -7,7 +7,7 @@ import { openLocal } from '../target/open-local.ts'
 import { waitingClock } from './waiting-clock.ts'
 
 // The supervisor runs this program before each start of a signer. It prints as lines of JSON whether that key has voted elsewhere.
-// Running stacks have recorded its path, and the supervisor of 0.3.0 passes only the first two arguments and reads one answer.
+// Running stacks have recorded its path, and their supervisor may pass only the first two arguments and read one answer.
 
 const [home = '', replica = '', endedAtMs = Date.now(), occasion, idleAtMs = 0] = process.argv.slice(2)
 const target = openLocal({ home, directory: dirname(home), environment: process.env })

@@ -23,7 +23,7 @@ export function isInTurn({ signers }: Snapshot, signer: string, number: number):
 
 /**
  * Returns the snapshot once for each order in which its signers may take turns, beginning with the order in which this node
- * signs. go-ethereum sorts the signers of the genesis, and Windlass up to 0.5.0 took them as listed. The first block that
+ * signs. go-ethereum sorts the signers of the genesis, and existing chains of Windlass take them as listed. The first block that
  * fits only one of these orders decides for its chain.
  */
 export function possibleOrders(snapshot: Snapshot): readonly Snapshot[] {

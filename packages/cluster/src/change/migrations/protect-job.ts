@@ -25,7 +25,7 @@ const currentProtection: Protection = {
   podAnnotations: { 'karpenter.sh/do-not-disrupt': 'true' },
 }
 
-/** The Jobs of 0.5.0 have this protection. Its watchers expect both annotations in every Job with that mark. */
+/** A live Job may have this protection. If it were not recognised, the Job would be created again, and migrate twice. */
 const formerProtection: Protection = {
   mark: 'windlass.dev/migration',
   podAnnotations: { ...currentProtection.podAnnotations, 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'false' },
@@ -49,7 +49,7 @@ export function protectedJob(
   return {
     ...job,
     metadata: { ...job.metadata, annotations: { ...job.metadata.annotations, [mark]: 'true' } },
-    // Earlier watchers would report a missing field as drift.
+    // The value also tells `protectedLike` that the deadline was lifted.
     spec: migration.hasDefaultDeadline ? { ...protectedSpec, activeDeadlineSeconds: longestSeconds } : protectedSpec,
   }
 }

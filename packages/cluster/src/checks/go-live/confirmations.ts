@@ -45,7 +45,7 @@ export async function recordConfirmations(
   await record.write(stored, [...new Map([...kept, ...added]).values()])
 }
 
-/** Returns the id under which a failed attempt at a check is recorded. Versions up to 0.4.0 know no such check, and ignore the entry. */
+/** Returns the id under which a failed attempt at a check is recorded. */
 export function failureIdOf(check: string): string {
   return `failed/${check}`
 }

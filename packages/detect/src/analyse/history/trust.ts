@@ -57,7 +57,7 @@ export class Trust {
       return units >= testShare * amount || (numbers[at + largestUsd] as number) >= testShare * (usd ?? assumedUsd)
     })
     if (isRecorded) return true
-    // The history of an earlier version (up to format 8) has only the latest amount, without its asset.
+    // Of the payments before these tables began, the history has only the latest amount, without its asset.
     const earlier = this.#options.history.relationOf(from, to)
     return (
       earlier !== undefined &&

@@ -17,7 +17,7 @@ const summarySchema = z.object({
   key: z.string(),
   first: scoredTransactionSchema,
   matches: z.array(z.object({ hash: z.string(), height: z.number(), explanation: z.string().optional() })),
-  /** Each was the worst match when it arrived. Summaries of earlier versions (up to format 7) have none. */
+  /** Each was the worst match when it arrived. */
   worst: z.array(z.object({ alert: scoredTransactionSchema, weight: z.number() })).default([]),
   conditions: z.array(z.string()).default([]),
   untilSeconds: z.number(),
@@ -34,7 +34,7 @@ export class Summaries {
 
   /**
    * @param named How many of its latest matches a summary names.
-   * @param stored What {@link stored} returned; earlier versions (up to format 5) stored nothing.
+   * @param stored What {@link stored} returned, if anything.
    */
   constructor(named = namedMatches, stored?: unknown) {
     this.#named = named

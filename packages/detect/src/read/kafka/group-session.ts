@@ -97,7 +97,7 @@ export class GroupSession implements AsyncDisposable {
   /** Returns whether a position is one in an earlier topic of the same name, which was deleted. */
   async isOutdated({ topicId, offsets = {} }: SourcePosition): Promise<boolean> {
     if (topicId !== undefined) return topicId !== this.topicId
-    // Earlier versions (up to format 2) stored no ID.
+    // Without an ID, only an offset beyond the end shows that.
     const ends = await listOffsets(this.consumer, this.#topic, 'LATEST')
     return Object.entries(offsets).some(([partition, offset]) => BigInt(offset) > (ends.get(Number(partition)) ?? 0n))
   }

@@ -100,7 +100,7 @@ export interface BlockSource {
 export interface SourcePosition {
   /** Height of the last block, for a source of blocks. */
   readonly height?: number
-  /** ID of the topic that the offsets belong to; absent if an earlier version (up to format 2) stored the position. */
+  /** ID of the topic that the offsets belong to, if it is known. */
   readonly topicId?: string | undefined
   /** Next offset of each partition of a topic, as a decimal string. */
   readonly offsets?: Readonly<Record<string, string>>

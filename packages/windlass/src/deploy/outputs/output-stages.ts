@@ -249,7 +249,7 @@ async function withWrittenOutputs(
     if ('problem' in parsed || job?.kind !== 'job') continue
     const kept = (key: string, value: string) =>
       job.secretOutputs?.includes(key) ? (target.hide?.(value) ?? '') : value
-    // A value that an earlier version (up to format 4) stored with its quotes or comment stays, because a change would restart its users.
+    // A value that was stored with its quotes or comment stays, because a change would restart its users.
     const verbatim = writtenOutputs(text ?? lastRun?.text, outputNamesOf(job), { isVerbatim: true }).values
     const values = Object.entries(parsed.values).map(([key, value]) => {
       const stored = known[name]?.[key]
