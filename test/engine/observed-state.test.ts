@@ -122,7 +122,7 @@ function snapshotOf(rendered: Rendered, observation: Observation) {
     environment: 'live',
     by: 'a test',
     createdAtMs: 0,
-    description: null,
+    description: undefined,
     operations: [],
     rendered,
   }

@@ -122,11 +122,15 @@ test('the entries that 0.3.0 stored keep their meaning, and `verify` clears thos
   const stack = await runningStack()
   await stack.run('stop app')
   await checkScenarios['no-backups']?.open(stack)
-  Object(stack.simulation.world.records.get('verdicts')).verdicts.at(-1).verdict.unverified = [
-    { what: 'app cannot be backed up: restic is not installed', command: 'windlass preflight' },
-    { what: 'app-0 is stopped, and has not run the change', command: 'windlass start app', kind: 'stopped-replica' },
-    { what: 'node-0 is still syncing', command: 'windlass verify' },
+  const { records } = stack.simulation.world
+  const name = [...records.keys()].findLast((one) => one.startsWith('release-')) ?? ''
+  const { format: _, verdict: __, ...release } = Object(records.get(name))
+  const lines = [
+    'not verified: app cannot be backed up: restic is not installed; run `windlass preflight`',
+    'not verified: app-0 is stopped, and has not run the change; run `windlass start app`',
+    'not verified: node-0 is still syncing; run `windlass verify`',
   ]
+  records.set(name, { ...release, paragraph: lines.join('\n') })
   await expectEverywhere(stack, ['no-backups', 'stopped-replica', 'unknown'])
   for (const command of ['start app', 'verify']) await stack.run(command)
   await expectEverywhere(stack, ['no-backups'])

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { renderKubernetes } from '@windlass/render/kubernetes/render-kubernetes'
 import { loadEveryStack } from '@windlass/stack/load-stack'
-import { parseStack, type Stack } from '@windlass/stack/stack'
+import { type Stack, stackSchema } from '@windlass/stack/stack'
 import { expect, test } from 'vitest'
 import { secretNameAnnotation, sourcedSecrets } from '../../packages/cluster/src/state/secrets/resolve-secrets.ts'
 import { withNamedSecrets } from '../../packages/cluster/src/state/secrets/secret-keeper.ts'
@@ -28,7 +28,7 @@ async function clusterStacks(): Promise<readonly Stack[]> {
 }
 
 const released = (await clusterStacks()).map((stack) => {
-  const rendered = renderKubernetes({ stack: parseStack(withVariables(stack)) })
+  const rendered = renderKubernetes({ stack: stackSchema.parse(withVariables(stack)) })
   return { stack, rendered, secrets: sourcedSecrets(rendered.resources).map(({ name }) => name) }
 })
 const withSecrets = released.filter(({ secrets }) => secrets.length > 0)

@@ -333,13 +333,6 @@ export const checkScenarios: Partial<Record<UnverifiedKind, CheckScenario>> = {
       await stack.run('start a')
     },
   },
-  'unread-stack': {
-    judgedBy: ['release'],
-    async open(stack) {
-      await reportCheck(stack, checkOf('unread-stack', { command: 'windlass deploy' }))
-      return () => stack.edit('sim/app')
-    },
-  },
   'untested-version': {
     async open(stack) {
       await reportCheck(stack, checkOf('untested-version', { subject: 'app', command: 'windlass deploy' }))

@@ -48,11 +48,7 @@ export class CheckedStack {
         gates: [{ kind: 'replicas-ready' }],
         ...workload,
       })
-    if (settings)
-      this.#description = {
-        ...this.#description,
-        components: { ...this.#description.components, [component]: settings },
-      }
+    if (settings) this.#description = stackOf({ ...this.#description.components, [component]: settings })
     return this
   }
 
@@ -124,7 +120,7 @@ export class CheckedStack {
 
   async #load(number: number | undefined): Promise<void> {
     const release = (await this.simulation.releases()).find((one) => one.number === number)
-    this.#description = Object(release?.description)
+    this.#description = release?.description ?? stackOf({})
     this.#resources.clear()
     this.#workloads.clear()
     for (const resource of release?.rendered.resources ?? []) this.#resources.set(resource.id, resource)

@@ -95,7 +95,7 @@ export function appRelease(file: AppFile, planned: AppFile['fault']): WantedRele
   }
   return {
     rendered: { resources: [db, ...jobs, api, worker, ...extra.resources, entry], workloads },
-    description: JSON.parse(JSON.stringify(stackOf(components))),
+    description: stackOf(components),
     environment: 'test',
     intent: { kind: 'deploy' },
   }

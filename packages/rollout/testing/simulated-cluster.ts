@@ -1,6 +1,7 @@
 import type { Clock } from '@windlass/facts/clock'
 import type { CallOptions } from '@windlass/interfaces/caller'
-import { storedStack } from '@windlass/stack/stored-stack'
+import type { Stack } from '@windlass/stack/stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import { type Observation, type ObservedReplica, withCondition } from '@windlass/target/observation'
 import type { Rendered, Resource } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
@@ -111,14 +112,14 @@ export class SimulatedCluster {
 
   /** Gives all services a version. */
   deploy(version: number, interruption?: Interruption) {
-    const description: unknown = JSON.parse(JSON.stringify(this.#stack()))
+    const description = this.#stack()
     const rendered = this.#render(version, description)
     return this.#run(interruption, (context) => rollOutWith({ ...context, rendered, description }))
   }
 
   /** Gives one service a version, and leaves the others as they run. */
   deployOnly(name: string, version: number) {
-    const description: unknown = JSON.parse(JSON.stringify(this.#stack()))
+    const description = this.#stack()
     const rendered = this.#render(version, description, (one) => (one === name ? version : this.versionOf(one)))
     const wanted = { rendered, description, environment: 'test', intent: { kind: 'deploy' }, only: [name] } as const
     return this.#run(undefined, ({ description: _, ...context }) => runRelease(context, releaseIntent(wanted)))
@@ -134,11 +135,11 @@ export class SimulatedCluster {
   #stack() {
     const service = { kind: 'service', image: 'app', ports: { api: 8080 }, healthPath: '/probe' }
     const components = Object.entries(this.#options.services).map(([name, own]) => [name, { ...service, ...own }])
-    return { ...stackOf(Object.fromEntries(components)), ...this.#options.settings }
+    return stackOf(Object.fromEntries(components), this.#options.settings)
   }
 
-  #render(release: number, description: unknown, versionOf = (_component: string) => release): Rendered {
-    const { components } = storedStack(description)
+  #render(release: number, description: Stack | undefined, versionOf = (_component: string) => release): Rendered {
+    const components = componentsIn(description)
     const idOf = (name: string) => `apps/v1/${components[name]?.storage ? 'StatefulSet' : 'Deployment'}/${name}`
     const resources = Object.entries(components).map(([component, { phase, needs = [] }]) => {
       const metadata = { name: component }

@@ -186,6 +186,6 @@ function releaseOf(version: number, options: MachineOptions & { readonly replica
   }
   return {
     rendered: { resources: [migrate, ...callees, api, worker, entry], workloads },
-    description: { ...stackOf(components), timeouts },
+    description: stackOf(components, { timeouts }),
   }
 }

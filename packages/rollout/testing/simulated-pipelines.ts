@@ -1,5 +1,6 @@
 import { isCodedError } from '@windlass/errors/coded-error'
-import { storedStack } from '@windlass/stack/stored-stack'
+import type { Stack } from '@windlass/stack/stack'
+import { componentsIn, knownStack } from '@windlass/stack/stored-stack'
 import { digestOf } from '@windlass/target/canonical-json'
 import { type Rendered, type Resource, secretSourcesAnnotation } from '@windlass/target/resource'
 import type { ChangeContext } from '../src/change/change-context.ts'
@@ -119,7 +120,7 @@ export class SimulatedPipelines {
       const [name] = only as [ServiceName]
       const isScaling = command.name === 'scale'
       const source = isScaling ? describe({ [name]: { ...this.applied(name), replicas: command.replicas } }) : file
-      const description = withSettingsOf(source, present.description, only)
+      const description = withSettingsOf(source, knownStack(present.description), only)
       // The files of a pipeline may have other secrets for the other services too.
       const prepared = {
         description,
@@ -139,7 +140,7 @@ export class SimulatedPipelines {
   }
 }
 
-function describe(services: Partial<Record<ServiceName, ServiceState>>): unknown {
+function describe(services: Partial<Record<ServiceName, ServiceState>>): Stack {
   const components = Object.entries(services).map(([name, { version, replicas }]) => [
     name,
     { kind: 'service', image: 'app', replicas, env: { VERSION: String(version) } },
@@ -147,13 +148,13 @@ function describe(services: Partial<Record<ServiceName, ServiceState>>): unknown
   return stackOf(Object.fromEntries(components))
 }
 
-function deployOf(description: unknown, rendered: Rendered): WantedRelease {
+function deployOf(description: Stack, rendered: Rendered): WantedRelease {
   return { rendered, description, environment: 'test', intent: { kind: 'deploy' } }
 }
 
 /** Renders a description. With the values of the secrets, each Secret is named after its value, as in a cluster. */
-function render(description: unknown, secretOf?: (name: ServiceName) => number): Rendered {
-  const { components } = storedStack(description)
+function render(description: Stack | undefined, secretOf?: (name: ServiceName) => number): Rendered {
+  const components = componentsIn(description)
   const services = serviceNames.map((name, index) => {
     const { replicas = 1, env = {} } = components[name] ?? {}
     const version = Number(env['VERSION'])

@@ -1,5 +1,5 @@
 import type { CallOptions } from '@windlass/interfaces/caller'
-import { storedStack } from '@windlass/stack/stored-stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import type { IngressRoute, RouteRequest } from '@windlass/target/ingress-route'
 import { healthOf } from '../src/findings/health.ts'
 import { verifyRelease } from '../src/intent/release/verify-release.ts'
@@ -24,8 +24,8 @@ const ingressId = 'networking.k8s.io/v1/Ingress/entry'
 export async function simulatedPlatform(components: object, respond: Respond) {
   const simulation = simulate()
   const { target, world, clock } = simulation
-  const description: unknown = JSON.parse(JSON.stringify(stackOf(components)))
-  const described = storedStack(description).components
+  const description = stackOf(components)
+  const described = componentsIn(description)
   const services = Object.keys(described).filter((name) => described[name]?.kind === 'service')
   const { host = '', routes = [] } = described['entry'] ?? {}
   const calls: Call[] = []

@@ -155,7 +155,7 @@ export class RegionCommand {
       roles,
       lost,
       isContinued: known.moving?.to === to,
-      next: { ...formOf(to), description: null },
+      next: { ...formOf(to), description: undefined },
       last: takesLast ? formOf(roles.active) : undefined,
       untilReplicated: async () => [],
     })

@@ -1,4 +1,5 @@
 import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
+import { type Stack, stackSchema } from '@windlass/stack/stack'
 import type { Rendered, Resource, Workload } from '@windlass/target/resource'
 import type { ChangeOptions } from '../src/change/change.ts'
 import type { ChangeContext } from '../src/change/change-context.ts'
@@ -74,8 +75,15 @@ export function workload(resource: Resource, replicas: number): Workload {
 }
 
 /** Describes a stack with these components, so that the rules of stacks judge its releases. */
-export function stackOf(components: object) {
-  return { name: 'sim', environment: 'test', target: 'local', preflight: {}, components }
+export function stackOf(components: object, settings: object = {}): Stack {
+  return stackSchema.parse({
+    name: 'sim',
+    environment: 'test',
+    target: 'local',
+    preflight: {},
+    components,
+    ...settings,
+  })
 }
 
 /** Everything that a rollout takes, in one object. */

@@ -1,3 +1,5 @@
+import type { Stack } from './stack.ts'
+
 /*
  * A rename changes only what the stack file and the commands call a component. Its objects, replicas, data and backups keep
  * the name under which they were created, so nothing moves, and a rollback finds everything where it was.
@@ -37,11 +39,11 @@ export function forgottenName(
 }
 
 /** Reads the names in the description of a release. One that was recovered from the running state has none. */
-export function namesIn(description: unknown): Named {
-  return { components: (description as Partial<Named> | null | undefined)?.components ?? {} }
+export function namesIn(description: Stack | undefined): Named {
+  return { components: description?.components ?? {} }
 }
 
 /** The name of the component that was created as `original`, in the description of a release. */
-export function currentNameOf(description: unknown, original: string): string {
+export function currentNameOf(description: Stack | undefined, original: string): string {
   return nameIn(namesIn(description), { components: {} }, original) ?? original
 }

@@ -1,10 +1,9 @@
-import { CodedError } from '@windlass/errors/coded-error'
 import { z } from 'zod'
 import { componentSchema } from './component.ts'
 import { externalChainSchema } from './components/external-chain.ts'
 import { nameSchema } from './components/name.ts'
 import { localPodSchema } from './components/settings/pod.ts'
-import { currentDescription } from './conversions/stored-description.ts'
+import type { CheckedWorkload } from './derived/checked-workloads.ts'
 import {
   failoverSchema,
   meshSchema,
@@ -29,7 +28,11 @@ export const updateOrderSchema = z
     'With `phases`, the running stateless services of a phase are updated together, whatever they need; `needs`',
   )
 
-const currentStackSchema = z.strictObject({
+/**
+ * A description resolved for one of its environments: overrides merged, defaults applied, disabled components omitted,
+ * file paths absolute. Plain JSON, so that it can be stored with a release and `set` can start from it.
+ */
+export const stackSchema = z.strictObject({
   name: nameSchema,
   environment: nameSchema,
   /** The cluster of an environment that spans several. */
@@ -62,28 +65,10 @@ const currentStackSchema = z.strictObject({
   /** The chains with `client: external`, which are not among the components. */
   externalChains: z.record(nameSchema, externalChainSchema).optional(),
   components: z.record(nameSchema, componentSchema),
+  /** Only the summary for a watcher has these, in place of the components. */
+  checkedWorkloads: z.custom<readonly CheckedWorkload[]>().optional(),
 })
-
-/**
- * A description resolved for one of its environments: overrides merged, defaults applied, disabled components omitted,
- * file paths absolute. Plain JSON, so that it can be stored with a release and `set` can start from it.
- */
-export const stackSchema = z.preprocess(currentDescription, currentStackSchema)
 
 export type Stack = z.infer<typeof stackSchema>
 export type LocalPods = NonNullable<Stack['localPods']>
 export type Elsewhere = z.infer<typeof elsewhereSchema>
-
-/** Parses the stored stack of a release. Throws `STACK_RECORD_INVALID` if it is invalid. */
-export function parseStack(value: unknown): Stack {
-  const parsed = stackSchema.safeParse(value)
-  if (parsed.success) return parsed.data
-  throw new CodedError(
-    'STACK_RECORD_INVALID',
-    'This version of Windlass cannot read the stored stack file of the release.',
-    {
-      hint: 'Deploy the stack file again to store it in the current format.',
-      cause: parsed.error,
-    },
-  )
-}

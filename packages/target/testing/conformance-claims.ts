@@ -9,7 +9,7 @@ export function describeClaimsConformance(options: SuiteOptions): void {
       await using place = await options.makePlace()
       const suite = new SuiteContext(place, options)
       const resource = await suite.resource({ behaviour: 'ends-late' })
-      const holders = holdersOf({ rendered: { resources: [resource], workloads: [] }, description: null })
+      const holders = holdersOf({ rendered: { resources: [resource], workloads: [] }, description: undefined })
       const claims = holders.flatMap(({ data }) => data)
       const inspect = () =>
         Promise.all(claims.map((claim) => suite.target.inspectData({ claim, signal: suite.signal() })))

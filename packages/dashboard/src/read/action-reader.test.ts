@@ -16,7 +16,7 @@ const backUp = (id: string): Action['operations'][number] => ({
   safety: 'reversible',
 })
 const running: Action = {
-  ...{ version: 1, number: 1, status: 'running', what: 'backup', by: 'sam', createdAtMs: 1_000 },
+  ...{ version: 2, number: 1, status: 'running', what: 'backup', by: 'sam', createdAtMs: 1_000 },
   operations: ['a', 'b', 'c'].map(backUp),
 }
 const journal = [

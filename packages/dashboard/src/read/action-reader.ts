@@ -1,7 +1,7 @@
 import { type Action, actionJournalRecord, actionRecordName, readActions } from '@windlass/rollout/action-history'
 import { measurementLines } from '@windlass/rollout/measurement'
+import { paragraphOf } from '@windlass/rollout/paragraph-of'
 import { journalEntrySchema } from '@windlass/rollout/release'
-import { readVerdicts } from '@windlass/rollout/verdicts'
 import type { Target } from '@windlass/target/target'
 import type { ActionRow, StepState } from '../dashboard-state.ts'
 
@@ -31,9 +31,8 @@ export class ActionReader {
     const last = actions.findLast(({ status }) => status !== 'running')
     // A command stores the verdict after the action, while it still holds the lock.
     const isConcluding = last !== undefined && (await this.#isAlive(last, signal))
-    const verdictOf = last && (await readVerdicts({ records, signal }))
     for (const action of actions) {
-      const [testRequests] = measurementLines(verdictOf?.(action)?.testRequests)
+      const [testRequests] = measurementLines(action.verdict?.testRequests)
       const row = { ...(await this.#rowOf(action, signal)), testRequests }
       if (action.status === 'running' || (action === last && isConcluding)) running.push(row)
       else ended.set(actionRecordName('record', action.number), row)
@@ -43,7 +42,7 @@ export class ActionReader {
   }
 
   async #rowOf(action: Action, signal: AbortSignal): Promise<ActionRow> {
-    const { number, what, by, createdAtMs, finishedAtMs, paragraph, operations, failure } = action
+    const { number, what, by, createdAtMs, finishedAtMs, operations, failure } = action
     const stored = await actionJournalRecord.read({ records: this.#target.records, signal }, number)
     const journal = journalEntrySchema.array().safeParse(stored).data ?? []
     const status = action.status === 'running' && !(await this.#isAlive(action, signal)) ? 'interrupted' : action.status
@@ -63,7 +62,7 @@ export class ActionReader {
       by,
       createdAtMs,
       tookMs: finishedAtMs && finishedAtMs - createdAtMs,
-      paragraph,
+      paragraph: paragraphOf(action),
       steps: operations.map(({ id, reason }) => ({ reason, state: stateOf(id) })),
     }
   }

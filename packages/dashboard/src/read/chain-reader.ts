@@ -7,7 +7,6 @@ import type { Target } from '@windlass/target/target'
 import { type BlockSummary, summarySchema } from '../chain-records.ts'
 import type { Chain, ChainNode } from '../dashboard-state.ts'
 import { type Ask, askerOf, blocksFrom, findNodes, type NodePlace } from './ask-nodes.ts'
-import { describedStack } from './release-log.ts'
 
 /** The widest screen has room for this many. */
 const shownBlocks = 60
@@ -31,7 +30,7 @@ export class ChainReader {
     this.#readAtMs = Date.now()
     const target = this.#target
     const chains = await findNodes(target, release, signal)
-    const { components = {} } = describedStack(release) ?? {}
+    const { components = {} } = release?.description ?? {}
     const context = { target, clock: systemClock, signal }
     return Promise.all(
       [...chains].map(async ([component, { spec, nodes: replicas }]) => {

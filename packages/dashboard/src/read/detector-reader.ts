@@ -7,7 +7,6 @@ import type { Release } from '@windlass/rollout/release'
 import type { Target } from '@windlass/target/target'
 import type { Answers } from '../answers.ts'
 import type { DetectorState, ScoringRate, ShownAlert } from '../dashboard-state.ts'
-import { describedStack } from './release-log.ts'
 import { joinAlerts, type ReplicaAlerts, readReplicaAlerts } from './replica-alerts.ts'
 import { type ReplicaPlace, replicaPlaces, silenceOf } from './replica-places.ts'
 
@@ -79,7 +78,7 @@ export class DetectorReader {
   }
 
   async #find(release: Release | undefined, signal: AbortSignal): Promise<readonly Detector[]> {
-    const described = Object.entries(describedStack(release)?.components ?? {}).flatMap(([component, one]) =>
+    const described = Object.entries(release?.description?.components ?? {}).flatMap(([component, one]) =>
       one.kind === 'detector' ? { component, alertsPerDay: one.config.alertsPerDay ?? usualAlertsPerDay } : [],
     )
     if (described.length === 0) return []

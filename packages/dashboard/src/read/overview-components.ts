@@ -9,7 +9,6 @@ import type { Stack } from '@windlass/stack/stack'
 import { phases, type Workload } from '@windlass/target/resource'
 import type { Amounts } from '@windlass/target/survey'
 import type { Component, Replica, Use } from '../dashboard-state.ts'
-import { describedStack } from './release-log.ts'
 
 /** Kinds of components that consist of settings only. */
 const withoutPrograms: ReadonlySet<string> = new Set(['ingress', 'monitoring', 'manifests'])
@@ -40,12 +39,12 @@ export function presentComponents(options: {
 }): readonly Component[] {
   const { release, next, status, releases } = options
   const made = [next, release].filter((one) => one !== undefined)
-  const described = { ...describedStack(release)?.components, ...describedStack(next)?.components }
-  const target = describedStack(made[0])?.target ?? 'local'
+  const described = { ...release?.description?.components, ...next?.description?.components }
+  const target = made[0]?.description?.target ?? 'local'
   const running = Map.groupBy(status?.replicas ?? [], ({ component }) => component)
   const resources = made.toReversed().flatMap(({ rendered }) => rendered.resources)
   const phaseOf = new Map(resources.map(({ component, phase }) => [component, phase]))
-  const external = describedStack(release)?.externalChains ?? {}
+  const external = release?.description?.externalChains ?? {}
   const tried = new Set(next?.rendered.workloads.map(({ trial: canary }) => canary?.component))
   const changedAtMs = new Map(
     releases.flatMap(({ operations, createdAtMs }) =>

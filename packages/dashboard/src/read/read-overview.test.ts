@@ -23,7 +23,14 @@ function rendered(...components: readonly string[]): Rendered {
 
 function release(number: number, made: Rendered, rest: Partial<Release> = {}): Release {
   return {
-    ...{ number, status: 'deployed', intent: { kind: 'deploy' }, environment: 'test', description: null, by: 'a test' },
+    ...{
+      number,
+      status: 'deployed',
+      intent: { kind: 'deploy' },
+      environment: 'test',
+      description: undefined,
+      by: 'a test',
+    },
     ...{ rendered: made, createdAtMs: number, operations: [], ...rest },
   }
 }

@@ -14,7 +14,7 @@ import type { Observation } from '@windlass/target/observation'
 import type { Target } from '@windlass/target/target'
 import type { Overview } from '../dashboard-state.ts'
 import { describedComponents, presentComponents } from './overview-components.ts'
-import { describedStack, type ReleaseLog } from './release-log.ts'
+import type { ReleaseLog } from './release-log.ts'
 import type { Words } from './rollout-of.ts'
 
 interface OverviewOptions {
@@ -85,7 +85,7 @@ function overviewOf(
   // A rollback restores what the running release has, and a removal makes nothing.
   const isMade = isChanging && newest.rollback === undefined && newest.intent.kind !== 'remove'
   const next = isMade ? newest : undefined
-  const stack = describedStack(next ?? latestRelease(releases))
+  const stack = (next ?? latestRelease(releases))?.description
   const isLocal = stack?.target === 'local'
   const isStopped = status?.health.isStopped
   const notes = status ? [...checksBesideProblems(status.health).map(unverifiedLine), ...status.health.notes] : []

@@ -1,4 +1,5 @@
 import type { Release, ReleaseStatus } from '@windlass/rollout/release'
+import { stackSchema } from '@windlass/stack/stack'
 import { expect, test } from 'vitest'
 import { releaseRows } from './read-releases.ts'
 
@@ -8,7 +9,13 @@ function deployed(number: number, images: { job: string; api: string }): Release
     status: 'deployed',
     intent: { kind: 'deploy' },
     environment: 'local',
-    description: { components: { job: { image: images.job }, api: { image: images.api } } },
+    description: stackSchema.parse({
+      name: 'shop',
+      environment: 'test',
+      target: 'local',
+      preflight: {},
+      components: { job: { kind: 'job', image: images.job }, api: { kind: 'service', image: images.api } },
+    }),
     rendered: { resources: [], workloads: [] },
     by: 'a test',
     createdAtMs: number * 1_000,

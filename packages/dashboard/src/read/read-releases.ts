@@ -3,10 +3,10 @@ import { describePlan, type PlanDescription } from '@windlass/rollout/describe-p
 import { fieldDifference, shortenedChange, withoutDigests } from '@windlass/rollout/field-difference'
 import { isHalfway, readRelease, releaseSummary } from '@windlass/rollout/history'
 import { measurementLines } from '@windlass/rollout/measurement'
+import { paragraphOf } from '@windlass/rollout/paragraph-of'
 import type { Release } from '@windlass/rollout/release'
-import { type ReleaseDetails, readReleaseDetails, wholeTimeMs } from '@windlass/rollout/release-details'
-import { unrecordedVerdict } from '@windlass/rollout/unrecorded-verdict'
-import { readVerdicts, type Verdicts } from '@windlass/rollout/verdicts'
+import { wholeTimeMs } from '@windlass/rollout/release'
+import { verdictOf } from '@windlass/rollout/verdicts'
 import { withoutContentHash } from '@windlass/target/resource-id'
 import type { Target } from '@windlass/target/target'
 import { z } from 'zod'
@@ -18,32 +18,28 @@ import { assuranceOf, rolloutOf, rolloutState, type Words } from './rollout-of.t
 const shownFields = 40
 
 /** Returns the timeline, the latest first. A deploy that made several releases has one row. */
-export function releaseRows(
-  releases: readonly Release[],
-  verdictOf: Verdicts = unrecordedVerdict,
-  detailsOf: (release: Release) => ReleaseDetails = () => ({}),
-): readonly ReleaseRow[] {
+export function releaseRows(releases: readonly Release[]): readonly ReleaseRow[] {
   return releases
     .filter((release) => !isHalfway(release, releases))
     .map((release) => {
-      const row = rowOf(release, releases, verdictOf)
-      const { commit, isFirstPart, startedAtMs = row.createdAtMs } = detailsOf(release)
-      return { ...row, commit, isFirstPart, tookMs: wholeTimeMs(release, { startedAtMs }) }
+      const row = rowOf(release, releases)
+      return { ...row, tookMs: wholeTimeMs({ ...release, createdAtMs: row.createdAtMs }) }
     })
     .toReversed()
 }
 
-function rowOf(release: Release, releases: readonly Release[], verdictOf: Verdicts): ReleaseRow {
-  const { intent, paragraph } = release
+function rowOf(release: Release, releases: readonly Release[]): ReleaseRow {
+  const { intent } = release
+  const verdict = verdictOf(release)
   const row = {
-    ...releaseSummary(release, releases, verdictOf(release)),
-    paragraph,
-    testRequests: measurementLines(verdictOf(release)?.testRequests)[0],
-    assurance: assuranceOf(verdictOf(release)),
+    ...releaseSummary(release, releases),
+    paragraph: paragraphOf(release),
+    testRequests: measurementLines(verdict?.testRequests)[0],
+    assurance: assuranceOf(verdict),
   }
   const begun = releases.find(({ number }) => intent.kind === 'deploy' && number === intent.completes)
   if (begun === undefined || !isHalfway(begun, releases)) return row
-  const { what, createdAtMs, changes = [], includes = [] } = rowOf(begun, releases, verdictOf)
+  const { what, createdAtMs, changes = [], includes = [] } = rowOf(begun, releases)
   return {
     ...row,
     what,
@@ -71,10 +67,9 @@ export async function readReleaseDetail(options: {
 }): Promise<ReleaseDetail> {
   const { target, number, words, signal } = options
   const { records, lock } = target
-  const [{ release, journal, evidence }, holder, verdictOf] = await Promise.all([
+  const [{ release, journal, evidence }, holder] = await Promise.all([
     readRelease({ records, number, signal }),
     lock.inspect({ signal }),
-    readVerdicts({ records, signal }),
   ])
   const { data } = evidenceSchema.safeParse(evidence)
   const files = Object.entries(data?.components ?? {}).flatMap(([component, texts]) =>
@@ -92,7 +87,6 @@ export async function readReleaseDetail(options: {
       state: rolloutState(release, holder !== undefined),
       words,
       verdict: verdictOf(release),
-      details: (await readReleaseDetails({ records, signal }))(release),
     }),
     plan: plannedComponents(describePlan({ ...release, ...unstored })),
     evidence: [...files, ...more],

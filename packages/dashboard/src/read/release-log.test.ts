@@ -8,7 +8,7 @@ afterEach(() => vi.restoreAllMocks())
 
 function deployed(environment: string, createdAtMs: number): Release {
   return {
-    ...{ number: 1, status: 'deployed', intent: { kind: 'deploy' }, environment, description: null, by: 'a test' },
+    ...{ number: 1, status: 'deployed', intent: { kind: 'deploy' }, environment, description: undefined, by: 'a test' },
     ...{ rendered: { resources: [], workloads: [] }, createdAtMs, operations: [] },
   }
 }

@@ -1,7 +1,5 @@
-import { isCodedError } from '@windlass/errors/coded-error'
 import { expectedRelease, readHistory, readRecentReleases } from '@windlass/rollout/history'
 import type { Release } from '@windlass/rollout/release'
-import { parseStack, type Stack } from '@windlass/stack/stack'
 import type { RecordStore } from '@windlass/target/record-store'
 
 /** Readers within this time share one answer. */
@@ -40,29 +38,12 @@ export class ReleaseLog {
   async #readNew(): Promise<readonly Release[]> {
     const newest = this.#known.at(-1)
     const read = async (known: readonly Release[]) => (await readHistory({ ...this.#options, known })).releases
-    const releases = await read(this.#known.slice(0, -1))
+    // Later commands open and close the checks in the verdict of the running release.
+    const running = expectedRelease(this.#known)
+    const releases = await read(this.#known.filter((one) => one !== newest && one !== running))
     // After `down --volumes` the numbers start again, so that those known may stand for other releases.
     const again = releases.find(({ number }) => number === newest?.number)
     this.#known = again?.createdAtMs === newest?.createdAtMs ? releases : await read([])
     return this.#known
-  }
-}
-
-const stacks = new WeakMap<Release, Stack | undefined>()
-
-/** The description of a release; `undefined` if it is lost, or if this version cannot read it. */
-export function describedStack(release: Release | undefined): Stack | undefined {
-  if (release === undefined) return undefined
-  // Each section asks again and again, and a release that has ended stays the same object.
-  if (!stacks.has(release)) stacks.set(release, parsedStack(release))
-  return stacks.get(release)
-}
-
-function parsedStack({ description }: Release): Stack | undefined {
-  try {
-    return description ? parseStack(description) : undefined
-  } catch (error) {
-    if (isCodedError(error, 'STACK_RECORD_INVALID')) return undefined
-    throw error
   }
 }

@@ -2,8 +2,6 @@ import { describeError } from '@windlass/errors/describe-error'
 import { timedLogText } from '@windlass/interfaces/log-text'
 import { readRelease } from '@windlass/rollout/history'
 import type { Release } from '@windlass/rollout/release'
-import { readReleaseDetails } from '@windlass/rollout/release-details'
-import { readVerdicts } from '@windlass/rollout/verdicts'
 import type { Stack } from '@windlass/stack/stack'
 import type { Target } from '@windlass/target/target'
 import type { Answers, DashboardSource } from '../answers.ts'
@@ -54,10 +52,7 @@ export function releaseSource(options: {
       traffic: (signal) => traffic.read(Date.now(), signal),
       chains: async (signal) => chains.read(await log.running(), signal),
       detectors: async (signal) => detectors.read(await log.running(), signal),
-      async releases(signal) {
-        const stored = { records, signal }
-        return releaseRows(...(await Promise.all([log.read(), readVerdicts(stored), readReleaseDetails(stored)])))
-      },
+      releases: async () => releaseRows(await log.read()),
       actions: (signal) => actions.read(signal),
       task,
     },

@@ -4,7 +4,6 @@ import { intentText } from '@windlass/rollout/history'
 import { measurementLines } from '@windlass/rollout/measurement'
 import { partsOfFinding } from '@windlass/rollout/paragraph'
 import type { JournalEntry, Release } from '@windlass/rollout/release'
-import type { ReleaseDetails } from '@windlass/rollout/release-details'
 import { isRisk, withCommandWords } from '@windlass/rollout/unverified'
 import type { Verdict } from '@windlass/rollout/verdict-schema'
 import type { Assurance, NextStep, Rollout } from '../dashboard-state.ts'
@@ -21,7 +20,6 @@ export interface ReleaseRecords {
 
 interface Described extends ReleaseRecords {
   readonly words: Words
-  readonly details?: ReleaseDetails | undefined
   /** A release that runs or was killed has no verdict. */
   readonly verdict?: Verdict | undefined
 }
@@ -44,7 +42,8 @@ export function rolloutState({ status }: Release, isHeld: boolean): Rollout['sta
 
 /** A release with its steps, from its records and the last verdicts on the operations in progress. */
 export function rolloutOf(options: Described & { readonly verdicts?: ReadonlyMap<string, GateState> }): Rollout {
-  const { release, state, details, verdicts = new Map() } = options
+  const { release, state, verdicts = new Map() } = options
+  const { details } = release
   const { number, by, createdAtMs, finishedAtMs, failure } = release
   const { forward, back } = stageRecords(options)
   const hasFailed =
@@ -103,7 +102,7 @@ export function stageRecords({ release, journal, state }: ReleaseRecords): {
 function failureOf(options: Described): NonNullable<Rollout['failure']> {
   const { release, verdict } = options
   const { failure, paragraph = '', evidence, status } = release
-  // Without a verdict, as during its rollback, a release has only the finding of its failed step.
+  // During its rollback, or if its command was killed, a release has only the finding of its failed step.
   const found = partsOfFinding({ finding: failure?.detail ?? 'Its command ended before the release was complete.' })
   return {
     component: failure?.component ?? verdict?.cause?.component,

@@ -4,9 +4,8 @@ import { readRelease } from '@windlass/rollout/history'
 import { operationWaits } from '@windlass/rollout/operation-waits'
 import type { Operation, Plan } from '@windlass/rollout/plan'
 import type { Release } from '@windlass/rollout/release'
-import { readReleaseDetails } from '@windlass/rollout/release-details'
 import { readStep } from '@windlass/rollout/traffic-decision'
-import { readVerdicts } from '@windlass/rollout/verdicts'
+import { verdictOf } from '@windlass/rollout/verdicts'
 import type { Target } from '@windlass/target/target'
 import { z } from 'zod'
 import type { Rollout } from '../dashboard-state.ts'
@@ -43,12 +42,9 @@ export class RolloutReader {
     const { data } = sourceSchema.safeParse(evidence)
     const found = { release, journal, file: data?.file, state: rolloutState(release, holder !== undefined) }
     this.#follow(found, releases, signal)
-    const verdict = release.status === 'running' ? undefined : (await readVerdicts({ records, signal }))(release)
-    const details = (await readReleaseDetails({ records, signal }))(release)
     const rollout = rolloutOf({
       ...found,
-      details,
-      verdict,
+      verdict: verdictOf(release),
       verdicts: this.#waits.verdicts(),
       words: this.#words,
     })

@@ -122,7 +122,6 @@ export const unverifiedKinds = [
   'unobserved',
   'unread-settings',
   'unread-signers',
-  'unread-stack',
   'unserved',
   'untested-version',
   'unused-change',
@@ -156,6 +155,8 @@ export interface Unverified {
     | undefined
   /** Whether this is harm that the change itself has caused, which fails it. */
   readonly isHarm?: boolean | undefined
+  /** Whether a route only waits for its certificate, which is no fault of its release. */
+  readonly awaitsCertificate?: boolean | undefined
   /** The pods that have `unread-settings`. */
   readonly pods?: readonly string[] | undefined
 }

@@ -1,6 +1,6 @@
 import { evictionOf } from '@windlass/stack/cache-eviction'
 import { nameIn } from '@windlass/stack/former-name'
-import { type Stack, stackSchema } from '@windlass/stack/stack'
+import type { Stack } from '@windlass/stack/stack'
 import { canonicalJson, digestOf } from '@windlass/target/canonical-json'
 import type { Rendered } from '@windlass/target/resource'
 import type { IStatefulSet } from 'kubernetes-models/apps/v1'
@@ -11,7 +11,7 @@ import { type KubernetesObject, resourceId } from '../object/object.ts'
 
 /** A release of the history: its stored description, and what was rendered from it. */
 export interface RunningRelease {
-  readonly description: unknown
+  readonly description?: Stack | undefined
   readonly rendered: Rendered
   /** These components get the pods of this version, even if their description is unchanged. */
   readonly updated?: readonly string[] | undefined
@@ -40,23 +40,23 @@ export function withRunningPods<C extends RenderedComponent>(
   render: (stack: Stack) => readonly C[],
 ): readonly C[] {
   const components = render(stack)
-  const stored = stackSchema.safeParse(running.description)
-  if (!stored.success || stored.data.target === 'local') return components
-  const [storedStack, comparedStack] = withoutStoredDefaults(withPeerBalancersOf(stack, stored.data), stack)
+  const stored = running.description
+  if (stored === undefined || stored.target === 'local') return components
+  const [storedStack, comparedStack] = withoutStoredDefaults(withPeerBalancersOf(stack, stored), stack)
   const before = new Map(render(storedStack).map((component) => [component.name, podsOf(component)]))
   const caches = cachesWithLivePolicy(storedStack, stack)
   if (Object.keys(caches).length > 0)
     for (const component of render({ ...storedStack, components: { ...storedStack.components, ...caches } }))
       if (component.name in caches) before.set(component.name, podsOf(component))
   const compared = comparedStack === stack ? components : render(comparedStack)
-  const runningName = (name: string) => nameIn(stored.data, stack, name) ?? name
+  const runningName = (name: string) => nameIn(stored, stack, name) ?? name
   const unchanged = new Set(
     compared.filter((one) => before.get(runningName(one.name)) === podsOf(one)).map(({ name }) => name),
   )
   for (const name of running.updated ?? []) unchanged.delete(name)
   const resources = Map.groupBy(running.rendered.resources, ({ component }) => component)
   return components.map((component) =>
-    unchanged.has(component.name) && !changesDrainSeconds(stored.data, stack, component.name)
+    unchanged.has(component.name) && !changesDrainSeconds(stored, stack, component.name)
       ? keepPods(component, asRendered(resources.get(runningName(component.name)) ?? [], running.rendered))
       : component,
   )

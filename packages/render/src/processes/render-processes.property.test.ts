@@ -2,7 +2,7 @@ import { generatedInputs } from '@windlass/interfaces/testing/generated-inputs'
 import { loadStack } from '@windlass/stack/load-stack'
 import { phases as stackPhases } from '@windlass/stack/placement'
 import { invalidStack } from '@windlass/stack/problem'
-import { parseStack, type Stack } from '@windlass/stack/stack'
+import { type Stack, stackSchema } from '@windlass/stack/stack'
 import { digestOf } from '@windlass/target/canonical-json'
 import { processSetSchema } from '@windlass/target/process-set'
 import { phases } from '@windlass/target/resource'
@@ -90,7 +90,7 @@ holds('rendering is deterministic and does not change the stack', (stack) => {
 })
 
 holds('a stored stack renders to the same processes', (stack) => {
-  expect(parseStack(JSON.parse(JSON.stringify(stack)))).toEqual(stack)
+  expect(stackSchema.parse(JSON.parse(JSON.stringify(stack)))).toEqual(stack)
 })
 
 holds('the target accepts every body, with a matching digest', (stack) => {

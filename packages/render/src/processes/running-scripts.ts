@@ -1,6 +1,6 @@
 import { runsForVariable } from '@windlass/interfaces/process-environment'
 import { withOutputs } from '@windlass/stack/job-outputs'
-import { type Stack, stackSchema } from '@windlass/stack/stack'
+import type { Stack } from '@windlass/stack/stack'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { ProcessSet } from '@windlass/target/process-set'
 import type { Rendered } from '@windlass/target/resource'
@@ -25,11 +25,11 @@ function scriptedComponents({ components }: Stack): readonly string[] {
  */
 export function renderWithRunningScripts(
   stack: Stack,
-  running: { readonly description: unknown; readonly rendered: Rendered } | undefined,
+  running: { readonly description?: Stack | undefined; readonly rendered: Rendered } | undefined,
 ): Rendered {
   const rendered = renderProcesses({ stack })
   const scripted = scriptedComponents(stack)
-  const stored = running && scripted.length > 0 ? stackSchema.safeParse(running.description).data : undefined
+  const stored = running && scripted.length > 0 ? running.description : undefined
   if (running === undefined || stored?.target !== 'local') return rendered
   const before = new Set(renderProcesses({ stack: withOutputs(stored) }).resources.map(({ digest }) => digest))
   const resources = rendered.resources.map((resource) => {
@@ -66,11 +66,11 @@ export function renderWithRunningScripts(
  */
 export function withUnchangedJobs(
   rendered: Rendered,
-  latest: { readonly description: unknown; readonly rendered: Rendered },
+  latest: { readonly description?: Stack | undefined; readonly rendered: Rendered },
 ): Rendered {
   const runsForIn = ({ resources }: Rendered, id: string) =>
     (resources.find((resource) => resource.id === id)?.body as ProcessSet | undefined)?.environment[runsForVariable]
-  const stored = stackSchema.safeParse(latest.description).data
+  const stored = latest.description
   if (stored?.target !== 'local') return rendered
   const resources = rendered.resources.map((resource) => {
     const [wanted, ran] = [runsForIn(rendered, resource.id), runsForIn(latest.rendered, resource.id)]

@@ -84,7 +84,7 @@ export async function runAndVerify(opened: OpenChange, settings: RunSettings): P
   const { stage, release, timeoutMs } = settings
   const signers = signerPrecautions(held, opened, { release, timeoutMs, runPart: change })
   const previous = latestRelease(situation.releases ?? [])
-  const stored = await readStoredChecks(held.locked, previous)
+  const stored = previous ? await readStoredChecks(held.locked, previous) : []
   const checked = { stage, release, plan, previous, stored, before: situation.observation }
   const running = { ...opened, checked, startedAtMs: held.clock.nowMs() }
   let trace = await traceRun(held, {

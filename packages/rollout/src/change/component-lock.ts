@@ -1,3 +1,4 @@
+import { changesComponent } from '../plan/operation-effect.ts'
 import { changesAnything, componentChange, partsOf } from '../records/component-state.ts'
 import { readHistory, readIntactReleases } from '../records/history.ts'
 import type { Release } from '../records/release.ts'
@@ -38,12 +39,10 @@ export function inTurn<Result>(
     const { releases } = recent.every(wasKnown) ? { releases: [] } : await readHistory({ ...stored, known: seen })
     const lasting = releases.filter(({ status }) => status !== 'rolled-back')
     for (const [index, release] of lasting.entries()) {
-      const before = lasting[index - 1] ?? { description: {}, rendered: { resources: [], workloads: [] } }
+      const before = lasting[index - 1] ?? { description: undefined, rendered: { resources: [], workloads: [] } }
       const isChanged = (name: string) =>
         changesAnything(componentChange(before, release, name)) &&
-        release.operations.some(
-          ({ kind, component }) => kind !== 'gate' && partsOf(release, [name]).includes(component),
-        )
+        release.operations.some((one) => changesComponent(one) && partsOf(release, [name]).includes(one.component))
       const changed = wasKnown(release) ? undefined : names.find(isChanged)
       if (changed !== undefined)
         throw busyError(

@@ -1,13 +1,16 @@
 import { mayFail } from '@windlass/errors/may-fail'
 import type { Observation } from '@windlass/target/observation'
+import type { StoredRecords } from '@windlass/target/stored-record'
 import { askVersions } from '../findings/client-versions.ts'
 import { scheduledNotes } from '../findings/scheduled-notes.ts'
 import { findNodeStandings, standingNotes } from '../findings/standing-nodes.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
+import { type Action, writeAction } from '../records/action-history.ts'
 import { withStandingFailure } from '../records/failed-checks.ts'
 import { failedByHarm } from '../records/harm.ts'
+import { writeRelease } from '../records/history.ts'
+import type { Release } from '../records/release.ts'
 import type { Verdict } from '../records/verdict-schema.ts'
-import { writeVerdict } from '../records/verdicts.ts'
 import { judge, servingIn, type Trace } from '../verdict/judge.ts'
 import { withLastLines } from '../verdict/last-lines.ts'
 import type { CheckedChange } from './change-checks.ts'
@@ -73,9 +76,13 @@ export async function conclude<Plan extends RunnablePlan, Result>(
       verdict: judged,
     }),
   }
-  if (ending.entry) await writeVerdict(locked, ending.entry, verdict).catch(warnUnstored(held, 'the verdict'))
+  if (ending.entry) await writeEntry(locked, { ...ending.entry, verdict }).catch(warnUnstored(held, 'the verdict'))
   await change.records?.openChecks(change.checked, verdict)
   return verdict
+}
+
+function writeEntry(stored: StoredRecords, entry: Release | Action): Promise<void> {
+  return 'intent' in entry ? writeRelease({ ...stored, release: entry }) : writeAction(stored, entry)
 }
 
 /** Returns the first step of the request's advice that the safety rules would let the user take. */

@@ -1,8 +1,9 @@
 import type { Observation } from '@windlass/target/observation'
 import type { NodeStanding } from '../findings/standing-nodes.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
+import type { Action } from '../records/action-history.ts'
+import type { Release } from '../records/release.ts'
 import type { NextStep, Verdict } from '../records/verdict-schema.ts'
-import type { HistoryEntry } from '../records/verdicts.ts'
 import type { Rule, RuleReport } from '../safety/apply-rules.ts'
 import type { Checked } from '../safety/check-plan.ts'
 import type { Situation } from '../safety/situation.ts'
@@ -76,7 +77,7 @@ export interface Recorded<Result> {
 export interface Ending<Result> extends Aftereffects {
   readonly result: Result
   /** The history entry under which the verdict is stored. */
-  readonly entry?: HistoryEntry
+  readonly entry?: Release | Action
   /** The advice gets the state at the very end, if that could be read. `nodes` is empty after a success. */
   readonly finalState?: { readonly observation: Observation; readonly nodes: readonly NodeStanding[] } | undefined
 }

@@ -6,7 +6,6 @@ import { hasCondition } from '@windlass/target/condition'
 import { type Observation, type ObservedReplica, withoutCondition } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
 import type { RunnablePlan } from '../plan/action-operation.ts'
-import { storedOperation } from '../plan/operation-effect.ts'
 import { logIn } from '../run/replica-log.ts'
 import type { Failure, RolloutEvent } from '../run/rollout-event.ts'
 import type { TargetContext } from '../store/target-context.ts'
@@ -77,7 +76,7 @@ export async function collectEvidence(
     failure,
     diagnosis,
     paragraph,
-    operations: plan.operations.map(storedOperation),
+    operations: plan.operations,
     events: withoutRepetition(events).slice(-maxEvents),
     observation,
     chains: input.chains,
@@ -163,7 +162,7 @@ function shortened(files: Readonly<Record<string, string>>): Record<string, stri
 /** The evidence of a failed release, collected before anything was changed. Stored as one record of the history. */
 export interface Evidence {
   readonly release: number
-  /** Absolute path of the stack file that was deployed. Older commands refuse a release record with further fields. */
+  /** Absolute path of the stack file that was deployed. */
   readonly file: string | undefined
   readonly atMs: number
   readonly failure: Failure

@@ -1,9 +1,10 @@
 import type { Unverified } from '@windlass/facts/gate-state'
 import { maySign } from '@windlass/interfaces/signing'
-import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
+import { holdersOf } from '@windlass/target/holders-of'
 import type { Observation } from '@windlass/target/observation'
 import type { Target } from '@windlass/target/target'
 import { replacedReplicas, unverifiedOutsideStops } from '../plan/resource/outside-stops.ts'
+import type { DescribedRelease } from '../records/release.ts'
 import { type Finding, findingFor } from './finding.ts'
 
 /**

@@ -21,7 +21,7 @@ import { expectedRelease, readRecentReleases, readUsableReleases } from '../reco
 import { type Release, watcherIn } from '../records/release.ts'
 import { readAbandonedChange } from '../records/standing-change.ts'
 import type { NodeVersions, Verdict } from '../records/verdict-schema.ts'
-import { readVerdicts } from '../records/verdicts.ts'
+import { verdictOf } from '../records/verdicts.ts'
 import type { AskedRoute } from '../routes/send-request.ts'
 import type { OpenChange } from '../store/open-change.ts'
 import { readStopRecord } from '../store/stop-record.ts'
@@ -160,8 +160,7 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
   )
   const verdict = history.then((releases) => {
     const ended = releases?.findLast(({ status }) => status !== 'running')
-    const read = (limited: AbortSignal) => readVerdicts({ records: target.records, signal: limited })
-    return ended && attempt('the verdict', async (limited) => (await read(limited))(ended))
+    return ended && verdictOf(ended)
   })
   const observed = attempt('the target', async (limited) =>
     target.observe({ wanted: (await rendered)?.resources ?? [], compare: 'present', signal: limited }),

@@ -2,7 +2,6 @@ import { mayFail } from '@windlass/errors/may-fail'
 import { answeringNodes } from '@windlass/facts/chain-facts'
 import { whyNotServing } from '@windlass/facts/chain-problems'
 import { ingressUrls } from '@windlass/stack/routed-addresses'
-import { storedStack } from '@windlass/stack/stored-stack'
 import {
   type Observation,
   type ObservedReplica,
@@ -216,8 +215,8 @@ function externalRows({ chains = [], atMs }: ReleaseSnapshot): ReplicaStatus[] {
 
 function replicaRows(seen: ReleaseSnapshot, releases: readonly Release[]): ReplicaStatus[] {
   const order = expectedRelease(releases)?.rendered.resources.map((resource) => resource.id) ?? []
-  const { target, components } = storedStack(expectedRelease(releases)?.description)
-  const isIngress = (component: string) => target === 'local' && components?.[component]?.kind === 'ingress'
+  const { target, components = {} } = expectedRelease(releases)?.description ?? {}
+  const isIngress = (component: string) => target === 'local' && components[component]?.kind === 'ingress'
   const rank = (id: string) => (order.includes(id) ? order.indexOf(id) : order.length)
   const resources = (seen.observation?.resources ?? []).toSorted(
     (a, b) => rank(a.id) - rank(b.id) || (a.id < b.id ? -1 : 1),

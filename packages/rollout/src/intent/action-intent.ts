@@ -1,4 +1,5 @@
 import type { Unverified } from '@windlass/facts/gate-state'
+import type { Stack } from '@windlass/stack/stack'
 import type { Observation } from '@windlass/target/observation'
 import type { AppliedResource } from '@windlass/target/resource'
 import type { Changed } from '../change/change.ts'
@@ -7,13 +8,12 @@ import { lookCloser } from '../change/checked-advice.ts'
 import type { ChangeHeading } from '../change/hold-locks.ts'
 import type { Intent, ProposedStep, Recorded } from '../change/intent.ts'
 import type { AnyOperation, RunnablePlan } from '../plan/action-operation.ts'
-import { storedOperation } from '../plan/operation-effect.ts'
-import { withUnverified } from '../plan/unverified.ts'
 import { type Action, actionRecordName, nextActionNumber, readActions, writeAction } from '../records/action-history.ts'
 import { expectedRelease, latestRelease, readUsableReleases } from '../records/history.ts'
 import { Journal } from '../records/journal.ts'
 import type { Release } from '../records/release.ts'
 import { verified, withUnverifiedChecks } from '../records/verdict-schema.ts'
+import { plainVerdict } from '../records/verdicts.ts'
 import { busyError } from '../records/with-lock.ts'
 import type { Failure } from '../run/rollout-event.ts'
 import { discardFilled } from '../run/volume-operations.ts'
@@ -60,7 +60,7 @@ export interface WantedAction extends Pick<ChangeHeading, 'what' | 'command' | '
   /** Number of the release that the caller has read before the lock was taken. It must still be the one that runs. */
   readonly release?: number | undefined
   /** The stack of the plan, if that is not the one of the last release. */
-  readonly description?: unknown
+  readonly description?: Stack | undefined
 }
 
 type ActionEnd =
@@ -96,7 +96,7 @@ export function actionIntent(wanted: WantedAction): ActionIntent {
         plan,
         situation: await readSituation(
           changeContext,
-          isEmpty ? facts : { ...facts, wanted: { rendered: plan.rendered, description } },
+          isEmpty ? facts : { ...facts, wanted: { rendered: plan.rendered, description: description } },
         ),
         ask: async (checked) => (isEmpty || !agrees || (await agrees(checked)) ? undefined : { state: 'declined' }),
         async record(held, checked) {
@@ -126,9 +126,9 @@ async function recordAction(
   // This command holds the lock, so any other action that is still `running` under the same lock was killed.
   const wasKilled = (other: Action) => other.status === 'running' && other.hasOwnLock === hasOwnLock
   for (const killed of (await readActions(locked)).filter(wasKilled))
-    await writeAction(locked, { ...killed, status: 'interrupted' })
+    await writeAction(locked, { ...killed, status: 'interrupted', verdict: plainVerdict('interrupted') })
   const started: Action = {
-    version: 1,
+    version: 2,
     number: await nextActionNumber(locked),
     status: 'running',
     what: wanted.what,
@@ -153,11 +153,13 @@ async function recordAction(
       const fault = state === 'done' ? await wanted.finding?.() : undefined
       const unseen = state === 'done' ? await wanted.unverifiedChecks?.(locked, plan) : []
       const unverifiedChecks = state === 'done' ? [...(plan.unverified ?? []), ...(unseen ?? [])] : []
+      const status = fault === undefined ? state : 'failed'
       const action: Action = {
         ...started,
-        status: fault === undefined ? state : 'failed',
+        status,
         failure,
-        paragraph: fault ?? withUnverified(explained?.evidence.paragraph, [...unverified, ...unverifiedChecks]),
+        paragraph: fault ?? explained?.evidence.paragraph,
+        verdict: plainVerdict(status, [...unverified, ...unverifiedChecks]),
         finishedAtMs: clock.nowMs(),
       }
       await writeAction(locked, action)
@@ -177,7 +179,7 @@ const failedFills: ReadonlySet<string | undefined> = new Set([
 
 function withoutVersion(operation: AnyOperation): AnyOperation {
   if (operation.kind !== 'apply') return operation
-  const { version: _, ...rest } = storedOperation(operation)
+  const { version: _, ...rest } = operation
   return rest
 }
 

@@ -1,5 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
-import { storedStack } from '@windlass/stack/stored-stack'
+import type { Stack } from '@windlass/stack/stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import type { Rendered } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import type { BackedUpComponent, FoundBackup } from '@windlass/target/volumes'
@@ -27,7 +28,11 @@ import type { FilesOf } from './release/release-context.ts'
 
 /** The part of a request that decides which restore one component gets. */
 export interface RestoreChoice extends BackupChoice {
-  readonly release: { readonly rendered: Rendered; readonly description?: unknown; readonly isApplied: boolean }
+  readonly release: {
+    readonly rendered: Rendered
+    readonly description?: Stack | undefined
+    readonly isApplied: boolean
+  }
   readonly mode: 'restore' | 'beside' | 'undo'
   readonly isDryRun: boolean
   readonly rollbackId?: string | undefined
@@ -165,7 +170,7 @@ function withEmptyVolumes(restore: Restore, claims: readonly string[], step: Res
     ...restore,
     volumes: [...restore.volumes, ...empty],
     files: { own: [...files.own], votes: [...files.votes] },
-    awaitsHead: storedStack(step.release.description).components[component]?.client === 'windlass',
+    awaitsHead: componentsIn(step.release.description)[component]?.client === 'windlass',
   }
 }
 
@@ -173,7 +178,7 @@ function withEmptyVolumes(restore: Restore, claims: readonly string[], step: Res
 function refusePartOfCache(step: RestoreChoice): void {
   const { component, replicas } = step.backedUp
   if (replicas.length === whole(step).replicas.length) return
-  if (storedStack(step.release.description).components[component]?.kind !== 'cache') return
+  if (componentsIn(step.release.description)[component]?.kind !== 'cache') return
   throw new CodedError(
     'ROLLOUT_RESTORE_PARTIAL',
     `The other replicas of ${component} would overwrite the restored one.`,

@@ -1,12 +1,13 @@
 import { isRecord } from '@windlass/stack/path'
-import { storedStack } from '@windlass/stack/stored-stack'
+import type { Stack } from '@windlass/stack/stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import { canonicalJson, digestOf } from '@windlass/target/canonical-json'
-import type { DescribedRelease } from '@windlass/target/holders-of'
 import { secretNamesOf } from '@windlass/target/object-traits'
 import type { Rendered, Resource, Workload } from '@windlass/target/resource'
 import { identityOf, nameInId, objectId, withoutContentHash } from '@windlass/target/resource-id'
 import { withPossibleNeeds } from '../plan/release/resource-order.ts'
 import { partsOf } from '../records/component-state.ts'
+import type { DescribedRelease } from '../records/release.ts'
 
 /*
  * A release holds more than its description says: code, the names of secret values, and the pods of an earlier Windlass. So it
@@ -14,10 +15,14 @@ import { partsOf } from '../records/component-state.ts'
  */
 
 /** Renders a description, without code and secret values. What has not changed since `like` keeps the form that it has there. */
-export type Render = (description: unknown, like: DescribedRelease) => Promise<Rendered>
+export type Render = (description: Stack | undefined, like: DescribedRelease) => Promise<Rendered>
 
 /** Returns the resources that a release would have with another description. Give the result to {@link relinked}. */
-export async function redescribed(release: DescribedRelease, description: unknown, render: Render): Promise<Rendered> {
+export async function redescribed(
+  release: DescribedRelease,
+  description: Stack | undefined,
+  render: Render,
+): Promise<Rendered> {
   if (isSame(release.description, description)) return release.rendered
   const [before, after] = await Promise.all([render(release.description, release), render(description, release)])
   const named = (rendered: Rendered) => withSecretNames(rendered, release.rendered)
@@ -40,9 +45,8 @@ export async function withOnlyDeployed({ present, prepared, names }: Deployed, r
     render(present.description, present),
     render(prepared.description, present),
   ])
-  const jobs = Object.entries(storedStack(prepared.description).components).flatMap(
-    ([name, { before = [], after = [] }]) =>
-      [...before, ...after].some((served) => names.includes(served)) ? name : [],
+  const jobs = Object.entries(componentsIn(prepared.description)).flatMap(([name, { before = [], after = [] }]) =>
+    [...before, ...after].some((served) => names.includes(served)) ? name : [],
   )
   const own = [...partsOf(present, names), ...partsOf(prepared, [...names, ...jobs])]
   const isOwn = ({ component }: Resource | Workload) => own.includes(component)

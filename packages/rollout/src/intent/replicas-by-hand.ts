@@ -1,12 +1,13 @@
 import { maySign } from '@windlass/interfaces/signing'
-import { storedStack } from '@windlass/stack/stored-stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import { digestOf } from '@windlass/target/canonical-json'
-import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
+import { holdersOf } from '@windlass/target/holders-of'
 import { scalingOf } from '@windlass/target/object-traits'
 import type { Resource } from '@windlass/target/resource'
 import { objectBody } from '@windlass/target/resource-body'
 import { isKind } from '@windlass/target/resource-id'
 import { presentRelease } from '../records/present-release.ts'
+import type { DescribedRelease } from '../records/release.ts'
 import type { RollbackChoice } from '../records/rollback-destination.ts'
 
 /** Knows the Deployments that were scaled outside Windlass, as with `kubectl scale`. One that may sign, or has no pod, does not count. */
@@ -53,7 +54,7 @@ export class ReplicasByHand {
   }
 
   #settingsOf(name: string) {
-    return storedStack(this.#present?.description).components[name]
+    return componentsIn(this.#present?.description)[name]
   }
 
   /** The release of a rollback stores the replicas that it has kept, so this follows it to its destination. */

@@ -1,4 +1,5 @@
 import type { Unverified } from '@windlass/facts/gate-state'
+import type { Stack } from '@windlass/stack/stack'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered, Resource } from '@windlass/target/resource'
 import type { StoredRecords } from '@windlass/target/stored-record'
@@ -23,7 +24,7 @@ export type ClientHandling = 'restart' | 'running' | 'stopped'
 interface ClientRequest extends StoredRecords {
   /** The release as the target has it. */
   readonly rendered: Rendered
-  readonly description: unknown
+  readonly description?: Stack | undefined
   readonly observation: Observation
   /** All components with backups, and the names of those that the command is about. */
   readonly backedUp: readonly BackedUpComponent[]

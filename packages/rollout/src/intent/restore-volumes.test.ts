@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { watchServing } from '../../testing/serving-watch.ts'
 import { claim, type RegionCommand, regionRelease, SimulatedRegions } from '../../testing/simulated-regions.ts'
+import { stackOf } from '../../testing/simulated-release.ts'
 import { change } from '../change/change.ts'
 import { withLock } from '../records/with-lock.ts'
 import { actionIntent } from './action-intent.ts'
@@ -63,7 +64,11 @@ test('an undo keeps what was written after the restore, also if it is killed at 
 test('a replicated cache is restored only as a whole', async () => {
   const { regions } = await backedUp()
   const restoreOf = (name: string, kind: string, mode: 'restore' | 'beside' = 'restore') => {
-    const release = { rendered: regionRelease(true), description: { components: { n: { kind } } }, isApplied: true }
+    const release = {
+      rendered: regionRelease(true),
+      description: stackOf({ n: { kind, image: 'n' } }),
+      isApplied: true,
+    }
     return regions.run((command) => command.restore('eu', { release, name, mode, isDryRun: true }))
   }
   expect(await restoreOf('n-1', 'cache')).toMatchObject({ code: 'ROLLOUT_RESTORE_PARTIAL' })

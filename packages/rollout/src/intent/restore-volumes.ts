@@ -1,4 +1,5 @@
 import { mayFail } from '@windlass/errors/may-fail'
+import type { Stack } from '@windlass/stack/stack'
 import type { Rendered } from '@windlass/target/resource'
 import type { BackedUpComponent } from '@windlass/target/volumes'
 import { type ChangeOptions, change } from '../change/change.ts'
@@ -32,7 +33,7 @@ import { type ClientHandling, leaveClientsStopped, withClients } from './restore
 export interface BackedUpRelease {
   readonly rendered: Rendered
   /** The stack that it was rendered from. */
-  readonly description?: unknown
+  readonly description?: Stack | undefined
   /** `false` if no release runs: `rendered` is then what a deploy would apply. */
   readonly isApplied: boolean
   /** The release number, if the command read the release before it took the lock. */

@@ -1,7 +1,8 @@
 import { type DataResult, sizeText } from '@windlass/data/data-task'
 import { CodedError } from '@windlass/errors/coded-error'
 import { ledgerDirectory, reportedHeadFile } from '@windlass/interfaces/block-removal'
-import { storedStack } from '@windlass/stack/stored-stack'
+import type { Stack } from '@windlass/stack/stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import type { Rendered } from '@windlass/target/resource'
 import type { BackedUpComponent } from '@windlass/target/volumes'
 import type { ChangeContext } from '../change/change-context.ts'
@@ -36,7 +37,7 @@ export interface ClientResync extends Pick<WantedAction, 'agrees'> {
   readonly acceptConsensusRisk?: boolean | undefined
   readonly toolImage?: string | undefined
   /** Reads the files of the nodes that can sync again in this way from a stored stack. */
-  readonly filesIn: (description: unknown) => FilesOf
+  readonly filesIn: (description: Stack | undefined) => FilesOf
 }
 
 /** Makes the intent to let Windlass's own node sync again, or one client of an Ethereum node while the other keeps its database. */
@@ -152,7 +153,7 @@ export async function concernsLedger(
   const stored = { records: target.records, signal }
   const release = latestRelease(await readRecentReleases(stored))
   if (release === undefined) return false
-  const { components } = storedStack(release.description)
+  const components = componentsIn(release.description)
   const isNamed = ({ component, replicas }: BackedUpComponent) =>
     node === component || replicas.some(({ name, ordinal }) => [name, `${component}-${ordinal}`].includes(node))
   const { component = '' } = target.volumes?.withData(release.rendered).find(isNamed) ?? {}

@@ -1,6 +1,7 @@
 import type { Upload } from '@windlass/data/upload'
 import { mayFail } from '@windlass/errors/may-fail'
 import type { Unverified } from '@windlass/facts/gate-state'
+import type { Stack } from '@windlass/stack/stack'
 import { digestOf } from '@windlass/target/canonical-json'
 import { isBlockedBy } from '@windlass/target/condition'
 import type { Rendered } from '@windlass/target/resource'
@@ -39,7 +40,7 @@ export interface ResyncRequest extends ConsentFlags, Pick<WantedAction, 'agrees'
   readonly dataPath?: string | undefined
   readonly toolImage?: string | undefined
   /** Reads the files of nodes from a stored stack. */
-  readonly filesIn: (description: unknown) => FilesOf
+  readonly filesIn: (description: Stack | undefined) => FilesOf
 }
 
 export interface ResyncOutcome {
@@ -111,7 +112,7 @@ async function waitsForVote({ target, signal }: ChangeContext, names: readonly s
 interface Planning extends Omit<ResyncRequest, 'isDryRun'>, ActionFacts {
   readonly context: ChangeContext
   readonly rendered: Rendered
-  readonly description: unknown
+  readonly description: Stack | undefined
   readonly filesOf: FilesOf
 }
 

@@ -1,7 +1,7 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { currentNameOf } from '@windlass/stack/former-name'
 import { nodeFilesOf } from '@windlass/stack/node-files'
-import { parseStack } from '@windlass/stack/stack'
+import { knownStack } from '@windlass/stack/stored-stack'
 import type { RecordStore } from '@windlass/target/record-store'
 import type { Rendered } from '@windlass/target/resource'
 import type { StoredRecords } from '@windlass/target/stored-record'
@@ -195,7 +195,7 @@ async function dataIntent(changeContext: ChangeContext, rollback: DataRollback, 
       rollbackId: id,
       destination,
       clients: rollback.clients,
-      filesOf: (component: string) => nodeFilesOf(parseStack(description), component),
+      filesOf: (component: string) => nodeFilesOf(knownStack(description), component),
       report,
     } as const
     const planned = await planRestores(changeContext, request, facts)

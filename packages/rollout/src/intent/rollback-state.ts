@@ -1,7 +1,7 @@
 import { nameIn, namesIn } from '@windlass/stack/former-name'
 import { withSizesOf } from '@windlass/stack/sizes'
-import { componentsAsStored, storedStack } from '@windlass/stack/stored-stack'
-import type { DescribedRelease } from '@windlass/target/holders-of'
+import type { Stack } from '@windlass/stack/stack'
+import { componentsIn, knownStack } from '@windlass/stack/stored-stack'
 import type { Rendered, Resource } from '@windlass/target/resource'
 import { identityOf } from '@windlass/target/resource-id'
 import {
@@ -13,7 +13,7 @@ import {
 } from '../records/component-state.ts'
 import { isBroken } from '../records/failed-checks.ts'
 import { withComponentsOf, withSettingsOf } from '../records/present-release.ts'
-import type { Release } from '../records/release.ts'
+import type { DescribedRelease, Release } from '../records/release.ts'
 import { hasFailed, type RollbackChoice } from '../records/rollback-destination.ts'
 import { type Render, redescribed, relinked } from './redescribe.ts'
 import type { WantedRelease } from './release/release-context.ts'
@@ -24,7 +24,7 @@ import { ReplicasByHand } from './replicas-by-hand.ts'
 export interface RollbackTools {
   readonly render: Render
   /** Whether a description is valid. Earlier settings may not allow the present sizes. */
-  isValid(description: unknown): boolean
+  isValid(description: Stack): boolean
   /** Gives a resource the secret values that it has in another release. */
   withSecretsOf(other: Resource, resource: Resource): Promise<Resource>
 }
@@ -46,10 +46,12 @@ export async function rollbackState(
   tools: RollbackTools,
 ): Promise<RollbackState> {
   const exact = returnTo(destination)
-  if (destination.description === null) return { wanted: exact, staying: [] }
+  if (destination.description === undefined) return { wanted: exact, staying: [] }
   const only = choice.only && choice.present && { names: choice.only, present: choice.present }
   const names = only ? withBuilds(only.names, only.present, destination) : componentNames(destination)
-  const base = only ? withSettingsOf(destination.description, only.present.description, names) : destination.description
+  const base = only
+    ? withSettingsOf(destination.description, knownStack(only.present.description), names)
+    : destination.description
   const byHand = new ReplicasByHand(choice)
   const description = names.reduce((stack, name) => {
     const source = inForce({ choice, destination, name }, ({ sizes }) => sizes.length > 0)
@@ -78,7 +80,7 @@ export async function rollbackState(
 
 /** Adds the jobs that build these components. A service would go on serving the result of the newer build. */
 function withBuilds(names: readonly string[], present: DescribedRelease, destination: Release): readonly string[] {
-  const builds = Object.entries(storedStack(present.description).components).filter(
+  const builds = Object.entries(componentsIn(present.description)).filter(
     ([job, { before = [], migrates }]) =>
       migrates === false && before.some((name) => names.includes(name)) && componentNames(destination).includes(job),
   )
@@ -86,8 +88,12 @@ function withBuilds(names: readonly string[], present: DescribedRelease, destina
 }
 
 /** Returns what runs, with all that follows from the new description. A job is not among that, because it must not run again. */
-async function othersOf(present: DescribedRelease, description: unknown, { render }: RollbackTools): Promise<Rendered> {
-  const jobs = Object.entries(storedStack(description).components).flatMap(([name, { kind, schedule }]) =>
+async function othersOf(
+  present: DescribedRelease,
+  description: Stack | undefined,
+  { render }: RollbackTools,
+): Promise<Rendered> {
+  const jobs = Object.entries(componentsIn(description)).flatMap(([name, { kind, schedule }]) =>
     kind === 'job' && schedule === undefined ? name : [],
   )
   return withComponentsOf(present.rendered, await redescribed(present, description, render), jobs)
@@ -112,7 +118,7 @@ function inForce(
   const nameAt = ({ description }: Release) => nameIn(namesIn(description), namesIn(destination.description), name)
   const found = completed.findLast((release, index) => {
     const own = nameAt(release)
-    if (own === undefined || hasFailed(release, choice)) return false
+    if (own === undefined || hasFailed(release)) return false
     return !isBroken(release) || hasChanged(componentChange(completed[index - 1] ?? release, release, own))
   })
   const release = found ?? destination
@@ -120,17 +126,17 @@ function inForce(
 }
 
 function withKeptSizes(
-  description: unknown,
+  description: Stack,
   name: string,
   source: ReturnType<typeof inForce>,
   replicas: number | undefined,
-): unknown {
-  const components = componentsAsStored(description)
-  const kept = componentsAsStored(source.release.description)[source.name]
+): Stack {
+  const { components } = description
+  const kept = componentsIn(source.release.description)[source.name]
   const sized = withSizesOf(replicas === undefined ? kept : { ...kept, replicas }, components[name])
-  return sized === components[name]
+  return sized === undefined || sized === components[name]
     ? description
-    : { ...storedStack(description), components: { ...components, [name]: sized } }
+    : { ...description, components: { ...components, [name]: sized } }
 }
 
 async function withKeptSecrets(

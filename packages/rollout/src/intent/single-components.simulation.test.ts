@@ -47,7 +47,7 @@ test('a component that is not named never changes, and a rollback returns only t
       await stack.simulation.pause()
       outcomes.add(`${name} ${outcome}`)
       expect(others.map((one) => stack.traceOf(one))).toEqual(traces)
-      expect((await stack.simulation.releases()).map(({ description }) => description)).not.toContain(null)
+      expect((await stack.simulation.releases()).map(({ description }) => description)).not.toContain(undefined)
       if (outcome !== 'deployed') continue
       if (name === 'deploy') expect(stack.applied(component)).toEqual(stack.files[component])
       if (name === 'scale')

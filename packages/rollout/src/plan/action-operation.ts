@@ -2,11 +2,11 @@ import type { Upload } from '@windlass/data/upload'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { z } from 'zod'
 import { keptFilesSchema, purposeSchema, restoreSchema } from '../store/restore-record.ts'
-import { backUpSchema, type Operation, operationFields, operationSchema, type Plan } from './plan.ts'
+import { type Operation, operationFields, operationSchema, type Plan } from './plan.ts'
 
 const replicasSchema = z.array(z.strictObject({ ordinal: z.int(), name: z.string() }))
 
-/** Operations that only actions have. They never enter the record of a release, which older commands must read. */
+/** Operations that only actions have. */
 const actionOperationSchema = z.discriminatedUnion('kind', [
   /** Stops one replica and starts it again as it is. */
   z.strictObject({
@@ -29,7 +29,6 @@ const actionOperationSchema = z.discriminatedUnion('kind', [
     stores: z.array(z.string()).optional(),
   }),
   z.strictObject({ kind: z.literal('start-replicas'), ...operationFields, replicas: replicasSchema }),
-  backUpSchema,
   /** Fills new volumes from backups, beside those in use. */
   z.strictObject({
     kind: z.literal('fill-volumes'),
@@ -80,7 +79,9 @@ const actionOperationSchema = z.discriminatedUnion('kind', [
 
 export const anyOperationSchema = z.union([operationSchema, actionOperationSchema])
 
-export type VolumeOperation = Exclude<ActionOperation, { kind: 'restart-replica' | 'stop-replicas' | 'start-replicas' }>
+export type VolumeOperation =
+  | AnyOperationOf<'back-up'>
+  | Exclude<ActionOperation, { kind: 'restart-replica' | 'stop-replicas' | 'start-replicas' }>
 type ActionOperation = z.infer<typeof actionOperationSchema>
 export type AnyOperation = Operation | ActionOperation
 export type AnyOperationOf<Kind extends AnyOperation['kind']> = Extract<AnyOperation, { kind: Kind }>

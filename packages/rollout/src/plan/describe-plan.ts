@@ -1,7 +1,7 @@
 import { counted } from '@windlass/interfaces/wording'
 import type { FieldOwner } from '@windlass/target/difference'
-import { hasEffect, storedOperation } from './operation-effect.ts'
-import type { FieldChange, Obstacle, Operation, Plan, Safety, StoredOperation } from './plan.ts'
+import { hasEffect } from './operation-effect.ts'
+import type { FieldChange, Obstacle, Operation, Plan, Safety } from './plan.ts'
 
 /** Summary of a plan, for printing and for `--json`. */
 export interface PlanDescription {
@@ -10,7 +10,7 @@ export interface PlanDescription {
   readonly headline: string
   /** If it adopts objects: how many, and how many pods it restarts. */
   readonly adoption?: { readonly objects: number; readonly restartedPods: number } | undefined
-  readonly counts: Readonly<Record<StoredOperation['kind'], number>>
+  readonly counts: Readonly<Record<Exclude<Operation['kind'], 'back-up'>, number>>
   /** The least safe level among all operations. */
   readonly safety: Safety
   /** People read these changes of each component in each phase, in the order in which they start. */
@@ -71,7 +71,7 @@ export function describePlan(plan: Plan): PlanDescription {
     counts,
     safety: gravity[Math.max(0, ...operations.map((operation) => gravity.indexOf(operation.safety)))] ?? 'reversible',
     components,
-    operations: operations.map(storedOperation),
+    operations,
     warnings: [...(plan.replacedOutputs ?? []).map(({ warning }) => warning), ...plan.warnings],
     replacedOutputs: plan.replacedOutputs,
     obstacles: plan.obstacles,

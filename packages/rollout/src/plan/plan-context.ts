@@ -1,3 +1,4 @@
+import type { Stack } from '@windlass/stack/stack'
 import type { ResourceDifference } from '@windlass/target/difference'
 import type { Observation, ObservedResource } from '@windlass/target/observation'
 import type { Rendered, Resource, Workload } from '@windlass/target/resource'
@@ -25,7 +26,7 @@ export interface PlanReleaseOptions {
   readonly observation: Observation
   readonly intent: ReleasePurpose
   /** The stack that was rendered. Without it, all services keep the order of a first start. */
-  readonly description?: unknown
+  readonly description?: Stack | undefined
   /** The component whose failure a rollback undoes, if that is known. */
   readonly faultyComponent?: string | undefined
   readonly collisions?: readonly Collision[]

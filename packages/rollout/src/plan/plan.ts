@@ -83,12 +83,26 @@ const canaryGateSchema = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('traffic'), percent: z.int(), trial: z.custom<Omit<Canary, 'steps'>>() }),
 ])
 
+/** Takes a backup as the schedule does. */
+const backUpSchema = z.strictObject({
+  kind: z.literal('back-up'),
+  ...operationFields,
+  /** In a release, the backup is recorded for a rollback to this earlier one. */
+  owner: z
+    .strictObject({
+      component: z.string(),
+      release: z.int(),
+      precedesRepeat: z.boolean().optional(),
+      isRetry: z.boolean(),
+    })
+    .optional(),
+})
+
 export const operationSchema = z.discriminatedUnion('kind', [
   z.strictObject({
     kind: z.literal('apply'),
     ...operationFields,
     replicas: z.enum(['all', 'hold']),
-    /** It is never stored, because older commands refuse unknown fields. */
     effect: effectSchema.optional(),
     /** The resource as this step needs it, if it differs from the wanted state after the run or is no part of that. */
     version: z.custom<Resource>().exactOptional(),
@@ -131,30 +145,15 @@ export const operationSchema = z.discriminatedUnion('kind', [
   }),
   /** Grows the volumes to the described size; applies nothing. */
   z.strictObject({ kind: z.literal('grow-volumes'), ...operationFields }),
+  backUpSchema,
 ])
-
-/** Takes a backup as the schedule does. The record of a release never has it, because older commands refuse unknown kinds. */
-export const backUpSchema = z.strictObject({
-  kind: z.literal('back-up'),
-  ...operationFields,
-  /** In a release, the backup is recorded for a rollback to this earlier one. */
-  owner: z
-    .strictObject({
-      component: z.string(),
-      release: z.int(),
-      precedesRepeat: z.boolean().optional(),
-      isRetry: z.boolean(),
-    })
-    .optional(),
-})
 
 export type ReleasePurpose = z.infer<typeof intentSchema>
 export type FieldChange = z.infer<typeof fieldChangeSchema>
 export type CanaryGate = z.infer<typeof canaryGateSchema>
 export type Effect = z.infer<typeof effectSchema>
 export type Safety = z.infer<typeof safetySchema>
-export type StoredOperation = z.infer<typeof operationSchema>
-export type Operation = StoredOperation | z.infer<typeof backUpSchema>
+export type Operation = z.infer<typeof operationSchema>
 export type OperationOf<K extends Operation['kind']> = Extract<Operation, { kind: K }>
 
 /**

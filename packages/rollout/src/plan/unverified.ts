@@ -19,17 +19,6 @@ export function withCommandWords(text: string, windlass: (command: string) => st
   return text.replaceAll(/`windlass ([^`]+)`/g, (_, command: string) => `\`${windlass(command)}\``)
 }
 
-export const unverifiedPattern = /^not verified: (.*); run `([^`]+)`$/
-
-/**
- * Replaces the list of what is not verified in the paragraph of a release or an action. The list is stored there because older
- * commands and watchers refuse a release with unknown fields.
- */
-export function withUnverified(paragraph: string | undefined, unverified: readonly Unverified[]): string | undefined {
-  const others = paragraph?.split('\n').filter((line) => !unverifiedPattern.test(line)) ?? []
-  return [...others, ...new Set(unverified.map(unverifiedLine))].join('\n').trim() || undefined
-}
-
 const harmlessRemarks: Partial<Record<UnverifiedKind, string>> = {
   'first-start': 'This is a fresh start, so Windlass has not waited to see whether everything stays up.',
   'killed-without-data': 'Old pods without volumes did not stop in time, and were killed.',

@@ -3,14 +3,16 @@ import { defineRecord, type StoredRecords } from '@windlass/target/stored-record
 import { z } from 'zod'
 import { anyOperationSchema } from '../plan/action-operation.ts'
 import { failureSchema } from '../run/rollout-event.ts'
+import { currentAction } from './conversions/history-entries.ts'
 import { releaseNumber } from './release.ts'
+import { actionStatusSchema } from './statuses.ts'
+import { verdictSchema } from './verdict-schema.ts'
 
 /** A change that leaves the release as it is, such as a restart or a restore. Actions have numbers of their own. */
 const actionSchema = z.object({
-  version: z.literal(1),
+  version: z.literal(2),
   number: z.int().min(1),
-  /** `running`: in progress, or its command was killed. */
-  status: z.enum(['running', 'done', 'failed', 'interrupted']),
+  status: actionStatusSchema,
   /** The command in words: `restart node-1`. */
   what: z.string(),
   /** The release that ran meanwhile. */
@@ -23,8 +25,10 @@ const actionSchema = z.object({
   /** The plan, stored before the first change. */
   operations: z.array(anyOperationSchema),
   failure: failureSchema.optional(),
-  /** Explains why it failed, or what it has not verified. */
+  /** Tells people why it failed. */
   paragraph: z.string().optional(),
+  /** Read it with `verdictOf`. */
+  verdict: verdictSchema.optional(),
 })
 
 export type Action = z.infer<typeof actionSchema>
@@ -32,6 +36,7 @@ export type Action = z.infer<typeof actionSchema>
 const actionRecord = defineRecord({
   name: 'action-record-*',
   schema: actionSchema,
+  convert: currentAction,
   onDamage: 'ignore',
   isHistory: true,
   loss: 'The history lacks that action.',

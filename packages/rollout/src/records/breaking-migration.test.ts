@@ -15,7 +15,7 @@ const rendered = {
   workloads: jobs.map((job) => ({ ...workload(job, 1), rolling: { kind: 'once', withinMs: 1 } as const })),
 }
 const components = databases.flatMap((name) => [
-  [name, { kind: 'database', engine: 'postgres' }],
+  [name, { kind: 'database', image: 'postgres' }],
   [`migrate-${name}`, { kind: 'job', image: 'app', needs: [name], migrates: true }],
 ])
 
@@ -25,7 +25,7 @@ test.each([
   { migrated: ['orders'], restored: ['orders'], isRefused: false },
   { migrated: ['orders'], restored: ['users'], isRefused: true },
 ])(
-  'after a release of 0.5.0, a rollback needs a restore of all migrated databases: %j',
+  'without a record of the migrations, a rollback needs a restore of all migrated databases: %j',
   async ({ migrated, restored, isRefused }) => {
     const volumes = { backedUp: () => databases.map((component) => ({ component })) }
     const target = { ...simulate().target, volumes } as unknown as Target
@@ -35,8 +35,7 @@ test.each([
     const breaking = {
       number: 2,
       createdAtMs: 2_000,
-      paragraph:
-        'The previous version fails on the data that this release has migrated, so a rollback needs the earlier data too.',
+      hasBreakingMigration: true,
       rendered,
       description: stackOf(Object.fromEntries(components)),
       operations: migrated.map((name) => ({ kind: 'apply', resource: `sim/migrate-${name}` })),

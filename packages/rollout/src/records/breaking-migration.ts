@@ -1,13 +1,12 @@
 import { mayFail } from '@windlass/errors/may-fail'
 import type { Rendered } from '@windlass/target/resource'
-import { lateMigrationsOf } from '../plan/data/may-migrate.ts'
+import { lateMigrationsOf, migratorsOf } from '../plan/data/may-migrate.ts'
 import { withoutPort } from '../routes/test-request.ts'
 import { isRestoredFromBefore, readBreaks } from '../store/data-breaks.ts'
 import type { TargetAccess } from '../store/target-context.ts'
 import { withNeeded } from './component-state.ts'
-import { migrationsIn } from './conversions/release-facts.ts'
 import { type BrokenRequest, isAbout, type Migration, readKnownFacts, writeKnownFacts } from './known-facts.ts'
-import type { Release } from './release.ts'
+import { changedBy, type Release } from './release.ts'
 
 /** A migration, with the number of its release. */
 export type PastMigration = Migration & { readonly release: number }
@@ -23,11 +22,36 @@ export async function readMigrations(
   )
   const ofReleases = releases.map((release) => ({
     number: release.number,
-    migrations: known.find((facts) => isAbout(facts, release))?.migrations ?? migrationsIn(release),
+    migrations: known.find((facts) => isAbout(facts, release))?.migrations ?? plannedMigrations(release),
   }))
   return [...earlier, ...ofReleases]
     .toSorted((one, other) => one.number - other.number)
     .flatMap(({ number, migrations = [] }) => migrations.map((one) => ({ ...one, release: number })))
+}
+
+/** Lists the migrations of a release that are not on record. Every one that it has planned counts as started. */
+function plannedMigrations(release: Release): readonly Migration[] {
+  const { hasBreakingMigration, operations, createdAtMs, finishedAtMs = createdAtMs } = release
+  const jobs = [...migratorsOf(release).values()].filter(({ kind }) => kind === 'job')
+  const applied = changedBy([{ ...release, operations: operations.filter((one) => !('hasRun' in one && one.hasRun)) }])
+  const planned = jobs.filter(({ resource }) => applied.includes(resource.id))
+  // A release may only have completed the one that ran the job.
+  return (hasBreakingMigration && planned.length === 0 ? jobs : planned).map(
+    ({ resource: { id, component }, others }) => ({
+      job: id,
+      component,
+      stores: [component, ...others],
+      atMs: finishedAtMs,
+      oldVersion: hasBreakingMigration ? 'fails' : 'untested',
+      passed: [],
+      broken: [],
+    }),
+  )
+}
+
+/** Returns the mark for a release with these migrations. */
+export function breakingMarkOf(migrations: readonly Migration[]): Pick<Release, 'hasBreakingMigration'> {
+  return { hasBreakingMigration: migrations.some(({ oldVersion }) => oldVersion === 'fails') || undefined }
 }
 
 /** Selects the migrations on whose data `destination` is known to fail, unless a restore has taken them back. */

@@ -3,20 +3,20 @@ import { nameIn, namesIn } from '@windlass/stack/former-name'
 import { usedOutputs } from '@windlass/stack/job-outputs'
 import { nameFrom } from '@windlass/stack/name'
 import { type SizeChange, sizeChanges, withSizesOf } from '@windlass/stack/sizes'
-import { storedStack } from '@windlass/stack/stored-stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import { comparableDescription } from '@windlass/stack/without-folders'
 import { canonicalJson } from '@windlass/target/canonical-json'
-import type { DescribedRelease } from '@windlass/target/holders-of'
 import { secretNamesOf } from '@windlass/target/object-traits'
 import type { Resource } from '@windlass/target/resource'
 import { objectBody, processBody } from '@windlass/target/resource-body'
 import { isProcessSet } from '@windlass/target/resource-id'
+import type { DescribedRelease } from './release.ts'
 
 /* A component has a version, which is its program and its settings. Beside that it has sizes, and the values of its secrets. */
 
 /** Lists the names under which a release has the resources of these components: their own, and those of their services, nodes and canaries. */
 export function partsOf({ description, rendered }: DescribedRelease, names: readonly string[]): readonly string[] {
-  const { components } = storedStack(description)
+  const components = componentsIn(description)
   const inner = names.flatMap((name) => {
     const { containers = [], objects = [], chains = {} } = components[name] ?? {}
     const sets = objects
@@ -39,7 +39,7 @@ export function resourcesOf(release: DescribedRelease, name: string): readonly R
 
 /** Lists the components of these releases, each once. */
 export function componentNames(...releases: readonly DescribedRelease[]): readonly string[] {
-  return [...new Set(releases.flatMap(({ description }) => Object.keys(storedStack(description).components)))]
+  return [...new Set(releases.flatMap(({ description }) => Object.keys(componentsIn(description))))]
 }
 
 /** Says how a component differs between two releases. */
@@ -70,16 +70,16 @@ export function changesAnything({ hasOtherVersion, sizes, hasOtherSecrets }: Com
 
 /** Whether two releases differ in the program or the settings of a component, or in a setting of the whole stack. */
 export function differInVersions(before: DescribedRelease, after: DescribedRelease): boolean {
-  const settingsOf = ({ description }: DescribedRelease) =>
-    canonicalJson({ ...storedStack(description), components: undefined })
+  const settingsOf = ({ description }: DescribedRelease) => canonicalJson({ ...description, components: undefined })
   // The source of a recovered release is unknown.
-  if (before.description === null || after.description === null || settingsOf(before) !== settingsOf(after)) return true
+  if (before.description === undefined || after.description === undefined || settingsOf(before) !== settingsOf(after))
+    return true
   return componentNames(before, after).some((name) => componentChange(before, after, name).hasOtherVersion)
 }
 
 function stateOf(release: DescribedRelease, name: string) {
-  const { components, target, outputs, localPods } = storedStack(release.description)
-  const component = components[name]
+  const { target, outputs, localPods } = release.description ?? {}
+  const component = componentsIn(release.description)[name]
   const resources = resourcesOf(release, name)
   const sets = resources.filter(({ id }) => isProcessSet(id))
   const parts = sets.flatMap(({ body }) => processBody(body).environment?.[revisionVariable]?.split(' ') ?? [])

@@ -1,5 +1,5 @@
 import { usedOutputs } from '@windlass/stack/job-outputs'
-import { storedStack } from '@windlass/stack/stored-stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import type { BuildAttempt } from '@windlass/target/builds'
 import type { Target } from '@windlass/target/target'
 import { readOpenChange } from '../store/open-change.ts'
@@ -37,8 +37,8 @@ export function outputsInUse(
   release: Release | undefined,
 ): PublicOutputs | undefined {
   if (written === undefined) return undefined
-  const used: PublicOutputs = storedStack(release?.description).outputs ?? {}
-  const references = Object.values<object>(storedStack(release?.description).components).flatMap(usedOutputs)
+  const used: PublicOutputs = release?.description?.outputs ?? {}
+  const references = Object.values<object>(componentsIn(release?.description)).flatMap(usedOutputs)
   const jobs = Object.entries(written).map(([job, values]) => {
     // A release does not follow the outputs that no component uses.
     const differs = references.some(

@@ -11,7 +11,7 @@ import {
   recordPasses,
 } from './breaking-migration.ts'
 import { unfinishedReleases } from './history.ts'
-import { type FailedCheck, type KnownFacts, type Migration, writeKnownFacts } from './known-facts.ts'
+import { type Migration, writeKnownFacts } from './known-facts.ts'
 import type { Release } from './release.ts'
 
 /** What was known before a release began. */
@@ -49,8 +49,7 @@ export class FactRecorder {
   readonly #planned: ReadonlyMap<string, Migrator>
   #earlier: EarlierFacts
   #migrations: readonly Migration[] = []
-  #failedChecks: readonly FailedCheck[] = []
-  #unwritten: Partial<KnownFacts> | undefined
+  #unwritten: readonly Migration[] | undefined
   #writing: Promise<void> = Promise.resolve()
 
   constructor(context: TargetContext, release: Release, earlier: EarlierFacts) {
@@ -66,7 +65,7 @@ export class FactRecorder {
       }),
     )
     // Without a list, every planned migration would count as started.
-    if (this.#planned.size > 0) this.#unwritten = { migrations: [] }
+    if (this.#planned.size > 0) this.#unwritten = []
   }
 
   /** The migrations of this release. */
@@ -106,7 +105,8 @@ export class FactRecorder {
   ): Promise<void> {
     const migration = { job, component, stores: [component, ...others], atMs: this.#context.clock.nowMs(), ...result }
     this.#migrations = [...this.#migrations.filter((one) => one.job !== job), migration]
-    return this.#write({ migrations: this.#migrations })
+    this.#unwritten = this.#migrations
+    return this.flush()
   }
 
   /** Records requests that the old version passes, which an earlier migration may have broken. */
@@ -116,26 +116,16 @@ export class FactRecorder {
     return breaking.length > 0 ? this.#inTurn(() => recordPasses(this.#context, passes)) : this.#writing
   }
 
-  recordFailedChecks(checks: readonly FailedCheck[]): Promise<void> {
-    this.#failedChecks = [...this.#failedChecks, ...checks]
-    return this.#write({ failedChecks: this.#failedChecks })
-  }
-
   /** Writes what is not stored yet. */
   flush(): Promise<void> {
     const { target, signal } = this.#context
     const { number, createdAtMs } = this.#release
     return this.#inTurn(async () => {
-      const facts = this.#unwritten
-      if (facts === undefined) return
-      await writeKnownFacts({ records: target.records, signal }, { ...facts, number, createdAtMs })
-      if (this.#unwritten === facts) this.#unwritten = undefined
+      const migrations = this.#unwritten
+      if (migrations === undefined) return
+      await writeKnownFacts({ records: target.records, signal }, { number, createdAtMs, migrations })
+      if (this.#unwritten === migrations) this.#unwritten = undefined
     })
-  }
-
-  #write(facts: Partial<KnownFacts>): Promise<void> {
-    this.#unwritten = { ...this.#unwritten, ...facts }
-    return this.flush()
   }
 
   /** All releases share one record, so writes must not overlap. */

@@ -1,28 +1,37 @@
 import type { Unverified } from '@windlass/facts/gate-state'
-import { failedChecksIn } from './conversions/release-facts.ts'
-import type { FailedCheck } from './known-facts.ts'
-import type { Release } from './release.ts'
-import { withFailedCheckLines } from './released-sentences.ts'
+import { z } from 'zod'
+import type { ReleasePurpose } from '../plan/plan.ts'
 import type { Verdict } from './verdict-schema.ts'
 
 /* A release that fails a check and is not undone keeps the status `deployed`, because it runs. Its failed checks mark it as broken. */
 
+/** A route or check that is known to fail on a release. */
+export const failedCheckSchema = z.object({
+  name: z.string(),
+  /** Says how it fails, in a sentence without its full stop. */
+  what: z.string(),
+  /** Whether an earlier release broke it, and this one has only left it so. */
+  isInherited: z.boolean(),
+  component: z.string().optional(),
+})
+
+export type FailedCheck = z.infer<typeof failedCheckSchema>
+
 /** A release, or an action, which has no `intent`. */
-type Marked = Partial<Pick<Release, 'number' | 'intent' | 'paragraph' | 'failedChecks'>> & { readonly status?: string }
+export interface Marked {
+  readonly number?: number
+  readonly status?: string
+  readonly intent?: ReleasePurpose
+  readonly failedChecks?: readonly FailedCheck[] | undefined
+}
 
 /** Lists the failed checks of a release that has completed. Any other release has its failure in its status. */
-export function failedChecksOf({ status = 'deployed', failedChecks, paragraph }: Marked = {}): readonly FailedCheck[] {
-  return status === 'deployed' || status === 'applied' ? (failedChecks ?? failedChecksIn(paragraph)) : []
+export function failedChecksOf({ status = 'deployed', failedChecks = [] }: Marked = {}): readonly FailedCheck[] {
+  return status === 'deployed' || status === 'applied' ? failedChecks : []
 }
 
 export function isBroken(release: Marked | undefined): boolean {
   return failedChecksOf(release).length > 0
-}
-
-/** Replaces the failed checks of a release. `writeRelease` stores them. */
-export function withFailedChecks(release: Release, checks: readonly FailedCheck[]): Release {
-  if (checks.length === 0 && !isBroken(release)) return release
-  return { ...release, failedChecks: checks, paragraph: withFailedCheckLines(release.paragraph, checks) }
 }
 
 /** Finds the open checks that fail this release: most of its real clients have got errors. */

@@ -25,7 +25,14 @@ const signal = new AbortController().signal
 
 function release(number: number, status: ReleaseStatus, intent: Release['intent'] = { kind: 'deploy' }): Release {
   const rendered = { resources: [], workloads: [] }
-  const made = { environment: 'test', description: {}, rendered, by: 'a test', createdAtMs: number, operations: [] }
+  const made = {
+    environment: 'test',
+    description: undefined,
+    rendered,
+    by: 'a test',
+    createdAtMs: number,
+    operations: [],
+  }
   return { number, status, intent, ...made }
 }
 

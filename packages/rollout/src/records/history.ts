@@ -3,9 +3,7 @@ import type { Unverified } from '@windlass/facts/gate-state'
 import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import type { Observation } from '@windlass/target/observation'
 import type { RecordStore } from '@windlass/target/record-store'
-import { unrecordedVerdict } from './conversions/unrecorded-verdict.ts'
 import { isBroken } from './failed-checks.ts'
-import { isAbout, type KnownFacts, readKnownFacts, writeKnownFacts } from './known-facts.ts'
 import {
   evidenceRecord,
   type JournalEntry,
@@ -14,13 +12,16 @@ import {
   type ReleaseStatus,
   recordName,
   recordPrefixes,
+  releaseFormat,
   releaseNumber,
   releaseRecord,
+  wholeTimeMs,
 } from './release.ts'
 import { releaseChanges } from './release-changes.ts'
 import type { ReleaseDetails } from './release-details.ts'
+import { verdictOf } from './verdicts.ts'
 
-/** A release with one of these statuses leaves nothing unfinished, and its record no longer changes. */
+/** A release with one of these statuses leaves nothing unfinished. */
 const settledStatuses: readonly ReleaseStatus[] = ['deployed', 'removed', 'rolled-back']
 
 interface HistoryOptions {
@@ -53,7 +54,7 @@ export async function listReleaseRecords({ records, signal }: HistoryOptions): P
 /**
  * All stored releases. One damaged record does not hide the others.
  *
- * `known` are those of an earlier call: the ones that cannot change any more are not read again.
+ * `known` are those of an earlier call: the settled ones are not read again. Only their verdicts may still change.
  */
 export async function readHistory(
   options: HistoryOptions & { readonly known?: readonly Release[] },
@@ -65,8 +66,9 @@ export async function readHistory(
       .map((release) => [recordName('release', release.number), { release }]),
   )
   const names = await listReleaseRecords(options)
-  const readRecord = recordReader(options)
-  const read: readonly ReadRecord[] = await Promise.all(names.map((name) => settled.get(name) ?? readRecord(name)))
+  const read: readonly ReadRecord[] = await Promise.all(
+    names.map((name) => settled.get(name) ?? readRecord(options, name)),
+  )
   return {
     // A release may have been pruned since it was listed.
     releases: read.flatMap(({ release }) => release ?? []),
@@ -103,10 +105,9 @@ export async function readUsableReleases(
   const names = await listReleaseRecords(options)
   const releases: Release[] = []
   const damaged: DamagedRecord[] = []
-  const readRecord = recordReader(options)
   let found = 0
   for (const name of names.toReversed()) {
-    const read = await readRecord(name)
+    const read = await readRecord(options, name)
     if (read.damaged && !releases.some(({ status }) => status === 'removed')) damaged.push(read.damaged)
     const { release } = read
     if (release) releases.unshift(release)
@@ -125,25 +126,9 @@ interface ReadRecord {
   readonly damaged?: DamagedRecord
 }
 
-/** Returns a function that reads releases by the names of their records. It reads the record of facts at most once. */
-function recordReader({ records, signal }: HistoryOptions): (name: string) => Promise<ReadRecord> {
-  let facts: Promise<readonly KnownFacts[]> | undefined
-  const readFacts = () => {
-    facts ??= readKnownFacts({ records, signal })
-    return facts
-  }
-  return async (name) => {
-    const { value, damage: error } = await releaseRecord.inspect({ records, signal }, releaseRecord.keyOf(name))
-    if (error) return { damaged: { number: releaseNumber(name), record: name, error } }
-    return { release: value && (await withKnownChecks(value, readFacts)) }
-  }
-}
-
-/** Adds its failed checks to a release. One without a paragraph has ended as wanted, which spares most commands a request. */
-async function withKnownChecks(release: Release, readFacts: () => Promise<readonly KnownFacts[]>): Promise<Release> {
-  if (release.paragraph === undefined) return release
-  const { failedChecks } = (await readFacts()).find((facts) => isAbout(facts, release)) ?? {}
-  return failedChecks ? { ...release, failedChecks } : release
+async function readRecord(stored: HistoryOptions, name: string): Promise<ReadRecord> {
+  const { value: release, damage: error } = await releaseRecord.inspect(stored, releaseRecord.keyOf(name))
+  return error ? { damaged: { number: releaseNumber(name), record: name, error } } : { release }
 }
 
 /**
@@ -180,14 +165,21 @@ export async function readRelease(
       details: { number, kept: numbers },
     })
   }
-  return { release: await withKnownChecks(release, () => readKnownFacts(options)), journal, evidence }
+  return { release, journal, evidence }
 }
 
-export async function writeRelease(options: HistoryOptions & { readonly release: Release }): Promise<void> {
-  const { failedChecks, ...release } = options.release
-  const { number, createdAtMs } = release
-  if (failedChecks) await writeKnownFacts(options, { number, createdAtMs, failedChecks })
-  await releaseRecord.write(options, release, number)
+export function writeRelease({ release, ...stored }: HistoryOptions & { readonly release: Release }): Promise<void> {
+  return releaseRecord.write(stored, { ...release, format: releaseFormat }, release.number)
+}
+
+/** Reads a release again, because another command may have changed its verdict. Returns `undefined` if it is no longer stored. */
+export async function rereadRelease(
+  stored: HistoryOptions,
+  { number, createdAtMs }: Release,
+): Promise<Release | undefined> {
+  const { value } = await releaseRecord.inspect(stored, number)
+  // Numbers begin again after a history was lost.
+  return value?.createdAtMs === createdAtMs ? value : undefined
 }
 
 /** Deletes old releases with their journals and evidence; returns their numbers. See {@link prunable}. */
@@ -352,12 +344,8 @@ export interface ReleaseSummary extends ReleaseDetails {
 }
 
 /** `releases` is the whole history. */
-export function releaseSummary(
-  release: Release,
-  releases: readonly Release[],
-  verdict = unrecordedVerdict(release),
-): ReleaseSummary {
-  const { number, by, createdAtMs, finishedAtMs } = release
+export function releaseSummary(release: Release, releases: readonly Release[]): ReleaseSummary {
+  const { number, by, createdAtMs, details } = release
   const changes = releaseChanges(release, releases)
   const summary = {
     number,
@@ -368,9 +356,10 @@ export function releaseSummary(
     by,
     createdAtMs,
     isBroken: isBroken(release) || undefined,
+    ...details,
   }
-  const tookMs = finishedAtMs === undefined ? undefined : finishedAtMs - createdAtMs
-  const unverified = verdict?.unverified ?? []
+  const tookMs = wholeTimeMs(release)
+  const unverified = verdictOf(release)?.unverified ?? []
   return omitEmpty<ReleaseSummary>({ ...summary, tookMs, unverified: unverified.length > 0 ? unverified : undefined })
 }
 

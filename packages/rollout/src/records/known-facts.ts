@@ -2,17 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { defineRecord, type StoredRecords } from '@windlass/target/stored-record'
 import { z } from 'zod'
 
-/* What is known about a release has a record of its own, because older commands and watchers refuse a release with unknown fields. */
-
-/** A route or check that is known to fail on a release. */
-const failedCheckSchema = z.object({
-  name: z.string(),
-  /** Says how it fails, in a sentence without its full stop. */
-  what: z.string(),
-  /** Whether an earlier release broke it, and this one has only left it so. */
-  isInherited: z.boolean(),
-  component: z.string().optional(),
-})
+/* Migrations outlast their releases in the history, so they have a record of their own. */
 
 /** A test request that worked before a migration and failed after it, with the revisions of the workloads that served it. */
 const brokenRequestSchema = z.object({
@@ -35,7 +25,6 @@ const migrationSchema = z.object({
   oldVersion: z.enum(['untested', 'passes', 'fails']),
   /** The backends whose old version has proved that it works. */
   passed: z.array(backendSchema).readonly(),
-  /** Windlass 0.5.0 did not store which requests had failed. */
   broken: z.array(brokenRequestSchema).readonly(),
 })
 
@@ -44,10 +33,8 @@ const entrySchema = z.looseObject({
   number: z.int(),
   createdAtMs: z.number(),
   migrations: z.array(migrationSchema).readonly().optional(),
-  failedChecks: z.array(failedCheckSchema).readonly().optional(),
 })
 
-export type FailedCheck = z.infer<typeof failedCheckSchema>
 export type BrokenRequest = z.infer<typeof brokenRequestSchema>
 export type Backend = z.infer<typeof backendSchema>
 export type Migration = z.infer<typeof migrationSchema>
@@ -63,7 +50,7 @@ const record = defineRecord({
   remedy: 'Check that yourself before you roll back across a migration.',
 })
 
-/** The facts outlast their releases in the history. One that forbids a rollback is kept beyond this number. */
+/** A migration that forbids a rollback is kept beyond this number. */
 const keptReleases = 100
 
 export async function readKnownFacts(stored: StoredRecords): Promise<readonly KnownFacts[]> {
@@ -74,7 +61,7 @@ export function isAbout(facts: KnownFacts, { number, createdAtMs }: Pick<KnownFa
   return facts.number === number && facts.createdAtMs === createdAtMs
 }
 
-/** Replaces the lists that `facts` has for one release. The caller holds the lock. */
+/** Replaces the migrations of one release. The caller holds the lock. */
 export async function writeKnownFacts(stored: StoredRecords, facts: KnownFacts): Promise<void> {
   const all = await readKnownFacts(stored)
   const earlier = all.find((one) => isAbout(one, facts))

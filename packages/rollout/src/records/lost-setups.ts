@@ -2,13 +2,13 @@ import type { Unverified } from '@windlass/facts/gate-state'
 import { writtenOutputs } from '@windlass/interfaces/job-outputs'
 import { variableOfKey } from '@windlass/interfaces/process-environment'
 import { outputNamesOf, usedOutputs } from '@windlass/stack/job-outputs'
-import { type Stack, stackSchema } from '@windlass/stack/stack'
-import type { DescribedRelease } from '@windlass/target/holders-of'
+import type { Stack } from '@windlass/stack/stack'
 import type { LostSetup } from '@windlass/target/release-queries'
 import { isJobWorkload, type Rendered, type Resource } from '@windlass/target/resource'
 import { isRestoredFromBefore, readBreaks } from '../store/data-breaks.ts'
 import type { TargetAccess } from '../store/target-context.ts'
 import { readHistory } from './history.ts'
+import type { DescribedRelease } from './release.ts'
 
 /* A completed job has set up data in the components that it needs, such as tables or a contract. That data can vanish. */
 
@@ -22,7 +22,7 @@ interface Loss extends Pick<LostSetup, 'isUnmounted' | 'runsAgain'> {
 export async function repeatableSetups(context: TargetAccess, release: DescribedRelease): Promise<readonly Loss[]> {
   const losses = await findLosses(context, release)
   if (losses.length === 0) return []
-  const stack = stackSchema.safeParse(release.description).data
+  const stack = release.description
   const mayRepeat = (job: Resource): boolean => {
     const own = losses.filter((loss) => loss.job === job)
     const needed = losses.map((loss) => loss.job).filter(({ id }) => job.needs.includes(id))
@@ -94,7 +94,7 @@ async function stackOf({ target, signal }: TargetAccess, rendered: Rendered): Pr
   const digestsOf = ({ resources }: Rendered) => resources.map(({ digest }) => digest).join()
   const { releases } = await readHistory({ records: target.records, signal })
   const release = releases.findLast((one) => digestsOf(one.rendered) === digestsOf(rendered))
-  return stackSchema.safeParse(release?.description).data
+  return release?.description
 }
 
 /** Whether any of these runs wrote the outputs that the stack uses. Ignores secret outputs, which a stack does not store. */

@@ -1,4 +1,4 @@
-import { componentsAsStored } from '@windlass/stack/stored-stack'
+import type { Stack } from '@windlass/stack/stack'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { Rendered } from '@windlass/target/resource'
 import { defineRecord, type StoredRecords } from '@windlass/target/stored-record'
@@ -78,11 +78,8 @@ export function baseRelease(releases: readonly Release[]): Release | undefined {
 }
 
 /** A description in which each of these components has the given `upgrade`, or none if that is undefined. */
-export function withUpgrades<Description>(
-  description: Description,
-  settings: PreparedUpgrade['settings'],
-): Description {
-  const components = Object.entries(componentsAsStored(description)).map(([name, component]) => [
+export function withUpgrades(description: Stack, settings: PreparedUpgrade['settings']): Stack {
+  const components = Object.entries(description.components).map(([name, component]) => [
     name,
     Object.hasOwn(settings, name) ? { ...component, upgrade: settings[name] } : component,
   ])
@@ -93,7 +90,7 @@ export function withUpgrades<Description>(
 export function upgradedRelease({ settings, rendered }: PreparedUpgrade, base: Release) {
   const isKept = ({ component }: { readonly component: string }) => !Object.hasOwn(settings, component)
   return {
-    description: withUpgrades(base.description, settings),
+    description: base.description && withUpgrades(base.description, settings),
     rendered: {
       resources: [...base.rendered.resources.filter(isKept), ...rendered.resources],
       workloads: base.rendered.workloads.map(

@@ -1,6 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
-import { componentsAsStored, storedStack } from '@windlass/stack/stored-stack'
-import type { DescribedRelease } from '@windlass/target/holders-of'
+import type { Stack } from '@windlass/stack/stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import { givenNameOf } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
 import { type Rendered, type Resource, versionsOf } from '@windlass/target/resource'
@@ -9,7 +9,7 @@ import { withPossibleNeeds } from '../plan/release/resource-order.ts'
 import type { TargetAccess } from '../store/target-context.ts'
 import { componentNames, partsOf, resourcesOf } from './component-state.ts'
 import { appliedRelease, currentRelease, readRecentReleases, unfinishedReleases } from './history.ts'
-import type { Release } from './release.ts'
+import type { DescribedRelease, Release } from './release.ts'
 
 /** Reads {@link presentRelease}. Throws `ROLLOUT_RECORD_INVALID` if a recent record is damaged. */
 export async function readPresentRelease(
@@ -34,7 +34,7 @@ export function presentRelease(
 ): Release | undefined {
   const base = appliedRelease(releases) ?? currentRelease(releases)
   const later = unfinishedReleases(releases).filter(({ number }) => number > (base?.number ?? 0))
-  if (base === undefined || base.description === null || later.length === 0) return base
+  if (base === undefined || base.description === undefined || later.length === 0) return base
   const isApplied = ({ id, digest }: Resource) => observed.some((one) => one.id === id && one.digest === digest)
   const step = (present: Release, next: Release) => ({ ...present, ...withApplied(present, next, isApplied) })
   return later.toReversed().reduce(step, base)
@@ -49,19 +49,19 @@ function withApplied(
   const isKnown = ({ id, digest }: Resource) =>
     present.rendered.resources.some((one) => one.id === id && one.digest === digest)
   const applied = next.rendered.resources.filter((resource) => isApplied(resource) && !isKnown(resource))
-  const components: Record<string, unknown> = { ...componentsAsStored(present.description) }
+  const components: Stack['components'] = { ...present.description?.components }
   const moved: string[] = []
-  for (const [name, component] of Object.entries(componentsAsStored(next.description))) {
+  for (const [name, component] of Object.entries(componentsIn(next.description))) {
     const own = resourcesOf(next, name)
     const workloads = own.filter(({ id }) => next.rendered.workloads.some(({ resource }) => resource === id))
     const deciding = component.objects || workloads.length === 0 ? own : workloads
     if (!deciding.some((resource) => applied.includes(resource))) continue
     const pending = own.filter((resource) => !isApplied(resource))
-    const earlier = componentsAsStored(present.description)[name]?.objects ?? []
+    const earlier = componentsIn(present.description)[name]?.objects ?? []
     const objects = component.objects?.flatMap((object) =>
       pending.some((resource) => isMadeFrom(resource, object)) ? earlier.filter(isSameObject(object)) : object,
     )
-    components[name] = objects ? { ...component, objects } : component
+    components[name] = objects && component.objects ? { ...component, objects } : component
     if (objects === undefined) moved.push(name)
   }
   const isReplaced = (id: string) => applied.some((one) => one.id === id)
@@ -75,7 +75,7 @@ function withApplied(
       ...next.rendered.workloads.filter(({ resource }) => isReplaced(resource)),
     ],
   }
-  return { description: { ...storedStack(present.description), components }, rendered }
+  return { description: present.description && { ...present.description, components }, rendered }
 }
 
 function isMadeFrom(resource: Resource, object: unknown): boolean {
@@ -118,21 +118,19 @@ export function withComponentsOf(other: Rendered, base: Rendered, names: readonl
 }
 
 /** Returns a description with these components as they are in `other`. One that `other` lacks is left out. */
-export function withSettingsOf(other: unknown, description: unknown, names: readonly string[]): unknown {
-  const mixed = (field: 'components' | 'localPods' | 'outputs') => {
-    const entriesOf = (stack: unknown) =>
-      Object.entries((field === 'components' ? componentsAsStored(stack) : storedStack(stack)[field]) ?? {})
-    const entries = [
-      ...entriesOf(description).filter(([name]) => !names.includes(name)),
-      ...entriesOf(other).filter(([name]) => names.includes(name)),
-    ]
-    return entries.length > 0 || field === 'components' ? Object.fromEntries(entries) : undefined
-  }
+export function withSettingsOf(other: Stack | undefined, description: Stack, names: readonly string[]): Stack {
+  const mixed = <Value>(own: Record<string, Value> = {}, others: Record<string, Value> = {}) =>
+    Object.fromEntries([
+      ...Object.entries(own).filter(([name]) => !names.includes(name)),
+      ...Object.entries(others).filter(([name]) => names.includes(name)),
+    ])
+  const unlessEmpty = <Entries extends object>(entries: Entries) =>
+    Object.keys(entries).length > 0 ? entries : undefined
   return {
-    ...storedStack(description),
-    components: mixed('components'),
-    localPods: mixed('localPods'),
-    outputs: mixed('outputs'),
+    ...description,
+    components: mixed(description.components, other?.components),
+    localPods: unlessEmpty(mixed(description.localPods, other?.localPods)),
+    outputs: unlessEmpty(mixed(description.outputs, other?.outputs)),
   }
 }
 
@@ -153,6 +151,6 @@ export function withPresentOthers(
   const { resources, workloads } = withComponentsOf(base.rendered, present.rendered, named)
   const rendered = { resources: withPossibleNeeds(resources), workloads }
   if (versionsOf(rendered) === versionsOf(base.rendered)) return undefined
-  const description = withSettingsOf(base.description, present.description, own)
+  const description = present.description && withSettingsOf(base.description, present.description, own)
   return releases.map((release) => (release === base ? { ...base, description, rendered } : release))
 }

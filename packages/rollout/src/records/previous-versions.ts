@@ -1,7 +1,7 @@
-import type { DescribedRelease } from '@windlass/target/holders-of'
 import type { StoredRecords } from '@windlass/target/stored-record'
 import { componentChange, componentNames } from './component-state.ts'
 import { listReleaseRecords } from './history.ts'
+import type { DescribedRelease } from './release.ts'
 import { type Release, releaseRecord } from './release.ts'
 
 /**

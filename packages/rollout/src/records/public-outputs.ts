@@ -1,6 +1,5 @@
 import { mayFail } from '@windlass/errors/may-fail'
 import { writtenOutputs } from '@windlass/interfaces/job-outputs'
-import { stackSchema } from '@windlass/stack/stack'
 import type { Target } from '@windlass/target/target'
 import { readJobRuns } from './job-runs.ts'
 import type { Release } from './release.ts'
@@ -15,7 +14,7 @@ export async function readPublicOutputs(
   signal: AbortSignal,
 ): Promise<PublicOutputs | undefined> {
   const jobs = release?.rendered.workloads.filter(({ gates }) => gates.some(({ kind }) => kind === 'job-outputs')) ?? []
-  const stack = jobs.length > 0 ? stackSchema.safeParse(release?.description).data : undefined
+  const stack = jobs.length > 0 ? release?.description : undefined
   if (stack === undefined) return undefined
   const runs = await readJobRuns(target.records, signal).catch(mayFail({ fallback: [] }))
   const outputs: Record<string, PublicOutputs[string]> = {}

@@ -1,5 +1,7 @@
+import type { Stack } from '@windlass/stack/stack'
 import { expect, test } from 'vitest'
-import type { FieldChange, StoredOperation } from '../plan/plan.ts'
+import { stackOf } from '../../testing/simulated-release.ts'
+import type { FieldChange, Operation } from '../plan/plan.ts'
 import { operationOn } from '../plan/plan-context.ts'
 import type { Release } from './release.ts'
 import { releaseChanges } from './release-changes.ts'
@@ -10,7 +12,7 @@ function release(number: number, components: object, more: Partial<Release> = {}
     status: 'deployed',
     intent: { kind: 'deploy' },
     environment: 'test',
-    description: { components },
+    description: { ...stackOf({}), components: components as Stack['components'] },
     rendered: { resources: [], workloads: [] },
     by: 'a test',
     createdAtMs: number,
@@ -19,7 +21,7 @@ function release(number: number, components: object, more: Partial<Release> = {}
   }
 }
 
-function apply(id: string, ...difference: FieldChange[]): StoredOperation {
+function apply(id: string, ...difference: FieldChange[]): Operation {
   const fields = operationOn({ id, component: 'api', phase: 'application' }, [])
   return { ...fields, id, kind: 'apply', reason: 'api changes', replicas: 'all', difference }
 }

@@ -1,12 +1,12 @@
 import { jsonIn } from '@windlass/interfaces/json-text'
 import { firstListed } from '@windlass/interfaces/wording'
-import { componentsAsStored, type StoredComponent } from '@windlass/stack/stored-stack'
+import { componentsIn, type StoredComponent } from '@windlass/stack/stored-stack'
 import { comparableDescription } from '@windlass/stack/without-folders'
 import type { ProcessSet } from '@windlass/target/process-set'
 import { objectBody } from '@windlass/target/resource-body'
 import { isProcessSet, objectName, withoutContentHash } from '@windlass/target/resource-id'
 import { changedRevisionParts, fieldDifference } from '../plan/field-difference.ts'
-import { isCreation } from '../plan/operation-effect.ts'
+import { changesComponent, hasEffect } from '../plan/operation-effect.ts'
 import type { FieldChange, Operation } from '../plan/plan.ts'
 import { isOwnPolicy } from '../plan/transition/former-policies.ts'
 import type { Release } from './release.ts'
@@ -48,7 +48,7 @@ export function releaseChanges(release: Release, releases: readonly Release[]): 
 /** Whether an operation only follows from a change that is named elsewhere: a policy, a transition, or the end of an old object. */
 function isSideEffect(operation: Operation, { rendered }: Release): boolean {
   const { kind, component, resource } = operation
-  if (kind === 'gate' || 'version' in operation) return true
+  if (!changesComponent(operation) || 'version' in operation) return true
   if (rendered.workloads.some(({ trial }) => trial?.component === component)) return true
   if (kind === 'remove') return rendered.resources.some((one) => one.component === component)
   return rendered.resources.some((one) => one.id === resource && isOwnPolicy(one))
@@ -71,7 +71,7 @@ function componentsBefore(release: Release, releases: readonly Release[]): Reado
 
 /** A release that was recovered from the running state has no description. */
 function componentsOf(release: Release | undefined): ReadonlyMap<string, unknown> | undefined {
-  const components = componentsAsStored(comparableDescription(release?.description))
+  const components = componentsIn(comparableDescription(release?.description))
   if (release === undefined || Object.keys(components).length === 0) return undefined
   const described = new Map<string, object>()
   const containers: { readonly name: string }[] = []
@@ -174,6 +174,6 @@ function operationsInWords(operations: readonly Operation[]): readonly string[] 
   if (done.length === 0) return []
   if (done.every(({ kind }) => kind === 'remove')) return ['removed']
   if (done.every(({ kind }) => kind === 'replace-replica')) return ['restarted']
-  if (done.every(isCreation)) return ['created']
+  if (done.every((one) => hasEffect(one, 'create'))) return ['created']
   return done.map(({ resource }) => (isProcessSet(resource) ? 'updated' : objectName(withoutContentHash(resource))))
 }

@@ -1,10 +1,9 @@
 import { expect, test } from 'vitest'
 import { quorumRelease } from '../../testing/simulated-release.ts'
 import { simulate } from '../../testing/simulation.ts'
-import { readReleaseDetails } from './release-details.ts'
 
 test('a deploy records its commit, and a rollback and `set` have that of their origin', async () => {
-  const { deploy, target, releases } = simulate()
+  const { deploy, releases } = simulate()
   const at = (hash: string) => ({ details: { commit: { hash, subject: 'Sell hats', hasEdits: false } } })
   await deploy(quorumRelease({ version: 1 }), at('a'))
   await deploy(quorumRelease({ version: 2 }), at('b'))
@@ -12,7 +11,5 @@ test('a deploy records its commit, and a rollback and `set` have that of their o
   await deploy(quorumRelease({ version: 3 }), { intent: { kind: 'set', change: 'image' } })
   await deploy(quorumRelease({ version: 4 }))
 
-  const detailsOf = await readReleaseDetails({ records: target.records, signal: new AbortController().signal })
-  expect((await releases()).map((one) => detailsOf(one).commit?.hash)).toEqual(['a', 'b', 'a', 'a', undefined])
-  expect(detailsOf({ number: 1, createdAtMs: -1 })).toEqual({})
+  expect((await releases()).map((one) => one.details?.commit?.hash)).toEqual(['a', 'b', 'a', 'a', undefined])
 })

@@ -1,41 +1,29 @@
-import { componentsAsStored } from '@windlass/stack/stored-stack'
+import type { Stack } from '@windlass/stack/stack'
+import { stackSchema } from '@windlass/stack/stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import { defineRecord } from '@windlass/target/stored-record'
 import { z } from 'zod'
 import { intentSchema, operationSchema } from '../plan/plan.ts'
 import { renderedSchema } from '../plan/rendered-schema.ts'
 import { failureSchema } from '../run/rollout-event.ts'
-import type { FailedCheck } from './known-facts.ts'
-
-/**
- * State of a release.
- *
- * `running`: in progress, or its command was killed. `applied`: accepted by the target but not verified; the next
- * release verifies it or rolls it back. `rolled-back`: it failed, and the previous state runs again. `failed` and
- * `rollback-failed`: the system was left in its failed state. `removed`: a release that removes everything has
- * finished.
- */
-const releaseStatusSchema = z.enum([
-  'running',
-  'deployed',
-  'applied',
-  'failed',
-  'rolled-back',
-  'rollback-failed',
-  'interrupted',
-  'removed',
-])
+import { currentRelease } from './conversions/history-entries.ts'
+import { failedCheckSchema } from './failed-checks.ts'
+import { detailsSchema, type ReleaseDetails } from './release-details.ts'
+import { releaseStatusSchema } from './statuses.ts'
+import { verdictSchema } from './verdict-schema.ts'
 
 /** The format of the records of releases that this version writes. It reads all earlier ones too. */
 export const releaseFormat = 12
 
 /** A release as stored in the history. It never holds the value of a secret: bodies name secrets by their source. */
 export const releaseSchema = z.strictObject({
+  format: z.literal(releaseFormat),
   number: z.int().min(1),
   status: releaseStatusSchema,
   intent: intentSchema,
   environment: z.string(),
-  /** The description that the release was rendered from, as its caller stores it. */
-  description: z.unknown(),
+  /** The stack that the release was rendered from. A removal has none, nor has a release that was recovered from the running state. */
+  description: stackSchema.optional(),
   rendered: renderedSchema,
   /** The command that created the release, with user, host and process id. */
   by: z.string(),
@@ -44,8 +32,15 @@ export const releaseSchema = z.strictObject({
   /** The plan, stored before the first change. */
   operations: z.array(operationSchema),
   failure: failureSchema.optional(),
-  /** A text that explains what happened and why; set if the release did not end as wanted. */
+  /** Tells people what happened and why, if the release did not end as wanted. `paragraphOf` adds the facts below. */
   paragraph: z.string().optional(),
+  /** Every release that has ended has one. Read it with `verdictOf`. */
+  verdict: verdictSchema.optional(),
+  /** Read them with `failedChecksOf`. */
+  failedChecks: z.array(failedCheckSchema).readonly().optional(),
+  /** The previous version fails on the data that this release has migrated. */
+  hasBreakingMigration: z.literal(true).optional(),
+  details: detailsSchema.loose().optional() as z.ZodOptional<z.ZodType<ReleaseDetails>>,
   /** The runbook for the failure, if there is one. */
   runbook: z.string().optional(),
   /** Name of the record with the evidence. */
@@ -61,16 +56,15 @@ export const journalEntrySchema = z.strictObject({
   finishedAtMs: z.number().optional(),
 })
 
-export type Release = z.infer<typeof releaseSchema> & {
-  /** The history adds these from the record of facts. Read them with `failedChecksOf`. */
-  readonly failedChecks?: readonly FailedCheck[] | undefined
-}
+export type Release = Omit<z.infer<typeof releaseSchema>, 'format'>
+export type DescribedRelease = Readonly<Pick<Release, 'description' | 'rendered'>>
 export type ReleaseStatus = z.infer<typeof releaseStatusSchema>
 export type JournalEntry = z.infer<typeof journalEntrySchema>
 
 export const releaseRecord = defineRecord({
   name: 'release-*',
   schema: releaseSchema,
+  convert: currentRelease,
   onDamage: 'refuse',
   isHistory: true,
   isWrittenUnderLock: true,
@@ -143,6 +137,11 @@ export function changedBy(releases: readonly Release[]): readonly string[] {
 }
 
 /** Name of the watcher in the description of a release; `undefined` if it has none. */
-export function watcherIn(description: unknown): string | undefined {
-  return Object.entries(componentsAsStored(description)).find(([, { kind }]) => kind === 'watcher')?.[0]
+export function watcherIn(description: Stack | undefined): string | undefined {
+  return Object.entries(componentsIn(description)).find(([, { kind }]) => kind === 'watcher')?.[0]
+}
+
+/** Returns the duration of a finished release, counted from the start of its deploy. */
+export function wholeTimeMs({ createdAtMs, finishedAtMs, details }: Release): number | undefined {
+  return finishedAtMs === undefined ? undefined : finishedAtMs - (details?.startedAtMs ?? createdAtMs)
 }

@@ -1,5 +1,4 @@
 import type { Unverified } from '@windlass/facts/gate-state'
-import type { DescribedRelease } from '@windlass/target/holders-of'
 import { ignoreDamage } from '@windlass/target/record-definition'
 import { isJobWorkload, type Rendered, type Resource } from '@windlass/target/resource'
 import { clientsOf } from '../plan/data/data-clients.ts'
@@ -9,7 +8,7 @@ import { readRestore } from '../store/restore-record.ts'
 import type { TargetAccess } from '../store/target-context.ts'
 import { type Action, readActions } from './action-history.ts'
 import { lastDeployed, readHistory, releaseAt } from './history.ts'
-import type { Release } from './release.ts'
+import type { DescribedRelease, Release } from './release.ts'
 
 /* A restore can take away what a job has written, such as a migration, while the job still counts as completed. */
 

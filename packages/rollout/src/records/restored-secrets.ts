@@ -2,8 +2,8 @@ import { mayFail } from '@windlass/errors/may-fail'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { looksSecret, passwordOfAddress } from '@windlass/interfaces/secret-names'
 import type { SecretSource } from '@windlass/stack/secret'
-import { storedStack } from '@windlass/stack/stored-stack'
-import { type DescribedRelease, secretVersionOf } from '@windlass/target/holders-of'
+import { componentsIn } from '@windlass/stack/stored-stack'
+import { secretVersionOf } from '@windlass/target/holders-of'
 import { secretEntriesOf } from '@windlass/target/object-claims'
 import { secretNamesOf } from '@windlass/target/object-traits'
 import { type ProcessSet, processSetSchema } from '@windlass/target/process-set'
@@ -13,7 +13,7 @@ import { chainGateOf } from '../plan/chain-gate.ts'
 import { usersOf } from '../plan/data/data-clients.ts'
 import type { TargetAccess } from '../store/target-context.ts'
 import { lastDeployed, releaseAt } from './history.ts'
-import type { Release } from './release.ts'
+import type { DescribedRelease, Release } from './release.ts'
 
 interface RestoredData extends TargetAccess {
   readonly component: string
@@ -47,7 +47,7 @@ export async function restoredSecrets(data: RestoredData, releases: readonly Rel
   const writer = releaseAt(releases, dataMs) ?? releases.find(({ status }) => status === 'deployed')
   const store = running?.rendered.resources.find(({ id }) => id === resource)
   if (!running || !store || !writer?.rendered.resources.some(({ id }) => id === resource)) return unchanged
-  const { kind = '', backup } = storedStack(running.description).components[component] ?? {}
+  const { kind = '', backup } = componentsIn(running.description)[component] ?? {}
   const isChain = chainGateOf(running.rendered.workloads.find((one) => one.resource === resource))
   const isDumped = backup?.method !== 'archive' && (backup?.preset ?? backup?.dump) !== undefined
   if (isChain || (configuredKinds.includes(kind) && !isDumped)) return unchanged
@@ -100,7 +100,7 @@ async function isRewritten(entry: string, { target, dataMs, signal }: RestoredDa
 
 /** Whether the name of a client's secret, or of a variable that gets it, refers to the database. */
 function isLogin(name: string, client: Resource, { running, component }: Comparison): boolean {
-  const { secretEnv = {} } = storedStack(running.description).components[client.component] ?? {}
+  const { secretEnv = {} } = componentsIn(running.description)[client.component] ?? {}
   const variables = Object.keys(secretEnv).filter((variable) => name.split(' or ').includes(secretEnv[variable] ?? ''))
   const words = `-${[name, ...variables].join('-')}-`.toLowerCase().replaceAll(/[^a-z0-9]/g, '-')
   return /database|postgres|pgpass|sql|maria|mongo|-(db|pg)-/.test(words) || words.includes(`-${component}-`)
@@ -127,7 +127,7 @@ function secretVersions(release: DescribedRelease, resource: Resource): readonly
 }
 
 function podSecrets({ rendered, description }: DescribedRelease, resource: Resource): readonly SecretVersion[] {
-  const { secrets = {}, env = {} } = storedStack(description).components[resource.component] ?? {}
+  const { secrets = {}, env = {} } = componentsIn(description)[resource.component] ?? {}
   const entries = secretEntriesOf(resource).map((entry): SecretVersion => {
     const [secretName = '', key] = entry.split('/')
     const own = rendered.resources.find(({ id }) => id === objectId('Secret', secretName))

@@ -1,10 +1,9 @@
 import { expect, test } from 'vitest'
 import { signingStack } from '../../testing/signing-stack.ts'
 import type { Release } from './release.ts'
-import { withFailedCheckLines } from './released-sentences.ts'
 import { brokenReleaseWarnings, rollbackDestination } from './rollback-destination.ts'
 
-const failure = withFailedCheckLines(undefined, [{ name: '/items', what: '/items answers 500', isInherited: false }])
+const failure = [{ name: '/items', what: '/items answers 500', isInherited: false }]
 
 /** Builds deployed releases of one service, each with a new image. */
 function historyOf(states: readonly ('works' | 'broken')[], described: object = {}): Release[] {
@@ -17,7 +16,7 @@ function historyOf(states: readonly ('works' | 'broken')[], described: object = 
     by: 'a test',
     createdAtMs: 0,
     operations: [],
-    paragraph: state === 'broken' ? failure : undefined,
+    failedChecks: state === 'broken' ? failure : undefined,
   }))
 }
 

@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
 import { CodedError } from '@windlass/errors/coded-error'
-import { stackSchema } from '@windlass/stack/stack'
 import type { Observation } from '@windlass/target/observation'
 import { haltHeightIn } from '../plan/chain-gate.ts'
 import { changedMigrators } from '../plan/data/may-migrate.ts'
@@ -23,8 +22,7 @@ import {
   unfinishedReleases,
 } from './history.ts'
 import type { Release } from './release.ts'
-import { isOrderedCertificate } from './released-sentences.ts'
-import type { Verdicts } from './verdicts.ts'
+import { verdictOf } from './verdicts.ts'
 
 export interface RollbackChoice {
   readonly releases: readonly Release[]
@@ -41,7 +39,6 @@ export interface RollbackChoice {
   readonly present?: Release | undefined
   /** Shows the services that were scaled by hand. */
   readonly observation?: Pick<Observation, 'resources'> | undefined
-  readonly verdictOf?: Verdicts | undefined
 }
 
 /**
@@ -84,15 +81,11 @@ export function brokenReleaseWarnings(options: RollbackChoice, destination: Rele
 }
 
 /** Warns of a destination that let clients down without failing, and names the last release before it that did not. */
-export function doubtfulReleaseWarnings(
-  releases: readonly Release[],
-  destination: Release,
-  verdictOf: Verdicts,
-): readonly string[] {
+export function doubtfulReleaseWarnings(releases: readonly Release[], destination: Release): readonly string[] {
   const doubtOf = (release: Release) =>
     verdictOf(release)?.unverified.find(
-      ({ kind, what }) =>
-        ['route', 'load-balancer', 'client-errors', 'frequent-errors'].includes(kind) && !isOrderedCertificate(what),
+      ({ kind, awaitsCertificate }) =>
+        ['route', 'load-balancer', 'client-errors', 'frequent-errors'].includes(kind) && !awaitsCertificate,
     )
   const doubt = doubtOf(destination)
   if (doubt === undefined || isBroken(destination)) return []
@@ -102,8 +95,8 @@ export function doubtfulReleaseWarnings(
 }
 
 /** Whether a release has broken a check itself, or has failed most of its clients. */
-export function hasFailed(release: Release, { verdictOf }: Pick<RollbackChoice, 'verdictOf'>): boolean {
-  const ofClients = clientFailuresOf(release, verdictOf?.(release)?.unverified ?? [])
+export function hasFailed(release: Release): boolean {
+  const ofClients = clientFailuresOf(release, verdictOf(release)?.unverified ?? [])
   return ofClients.length > 0 || failedChecksOf(release).some(({ isInherited }) => !isInherited)
 }
 
@@ -141,9 +134,10 @@ function changesOf(before: Release, after: Release, { only }: RollbackChoice): r
 
 /** Whether a rollback finds nothing to undo in a release. */
 function isPassedOver(before: Release, release: Release, options: RollbackChoice): boolean {
-  if (before.description === null || (options.only === undefined && differInVersions(before, release))) return false
+  if (before.description === undefined || (options.only === undefined && differInVersions(before, release)))
+    return false
   const changes = changesOf(before, release, options)
-  if (hasFailed(release, options) && (changes.length > 0 || options.only === undefined)) return false
+  if (hasFailed(release) && (changes.length > 0 || options.only === undefined)) return false
   return changes.every((one) => !one.hasOtherVersion && !(one.hasOtherSecrets && options.keepsSecrets === false))
 }
 
@@ -176,7 +170,7 @@ function isAtFault(release: Release, options: RollbackChoice): boolean {
   if (failedChecksOf(release).some(({ component }) => component === undefined || only.includes(component))) return true
   const completed = completedReleases(releases).filter(({ number }) => number <= release.number)
   const origin = completed.findLast((one, index) => changesOf(completed[index - 1] ?? one, one, options).length > 0)
-  return origin !== undefined && hasFailed(origin, options)
+  return origin !== undefined && hasFailed(origin)
 }
 
 function withOwnComponents(release: Release, { only = [] }: RollbackChoice): Release {
@@ -223,7 +217,7 @@ function lastingChangeBetween(earlier: Release, later: Release): string | undefi
   )
   if (migrator?.kind === 'chain') return `the chain ${migrator.resource.component} was upgraded`
   if (migrator) return `${migrator.resource.component} may have migrated data`
-  const outputsOf = ({ description }: Release) => stackSchema.safeParse(description).data?.outputs ?? {}
+  const outputsOf = ({ description }: Release) => description?.outputs ?? {}
   return isDeepStrictEqual(outputsOf(earlier), outputsOf(later)) ? undefined : 'the outputs of a job have changed'
 }
 

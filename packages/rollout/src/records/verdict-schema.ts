@@ -23,7 +23,7 @@ const lastingEffectSchema = z.object({
 const nodeVersionsSchema = z.object({ replica: z.string(), clients: z.array(z.string()) })
 export type NodeVersions = z.infer<typeof nodeVersionsSchema>
 
-/** A missing kind, or one that a later version has added, counts as `unknown`, and so as a risk. */
+/** Any other kind counts as `unknown`, and so as a risk. */
 const unverifiedCheckSchema = z.object({
   what: z.string(),
   command: z.string(),
@@ -35,6 +35,7 @@ const unverifiedCheckSchema = z.object({
   replica: z.string().optional(),
   pods: z.array(z.string()).readonly().optional(),
   isHarm: z.boolean().optional(),
+  awaitsCertificate: z.boolean().optional(),
   failure: z.object({ release: z.int(), usual: z.object({ requests: z.int(), failed: z.int() }) }).optional(),
 })
 
@@ -75,7 +76,7 @@ export const verdictSchema = z.object({
   /** The changed services that have passed no test request. They do not affect the outcome. */
   untestedServices: z.array(z.string()).readonly().optional(),
   stays: z.array(lastingEffectSchema).readonly(),
-  /** The next step. Windlass 0.5.0 and earlier stored alternatives, of which the first is the usual one. */
+  /** The next step, if there is one. */
   next: z.array(nextStepSchema).readonly(),
 })
 
@@ -122,6 +123,6 @@ export function verdictLines(
     ...unverified
       .filter((check) => !(check.failure && whyKept) && !harms.includes(check))
       .map((check) => withCommandWords(unverifiedLine(check), windlass)),
-    ...next.slice(0, 1).map((step) => nextStepLine(step, windlass)),
+    ...next.map((step) => nextStepLine(step, windlass)),
   ]
 }

@@ -1,6 +1,7 @@
-import type { DescribedRelease } from '@windlass/target/holders-of'
+import type { Stack } from '@windlass/stack/stack'
 import { objectBody } from '@windlass/target/resource-body'
 import { objectId } from '@windlass/target/resource-id'
+import type { DescribedRelease } from '../records/release.ts'
 import { defaultCallMs, type RouteContext } from './route-context.ts'
 import { checksIn } from './test-request.ts'
 
@@ -13,7 +14,7 @@ export interface CheckedService {
   readonly path: string
 }
 
-export function checkedServices(description: unknown): readonly CheckedService[] {
+export function checkedServices(description: Stack | undefined): readonly CheckedService[] {
   const all = checksIn(description).flatMap(({ name: component, checks }) =>
     (checks || []).flatMap(({ request: { get: path = '/' }, services = [] }) =>
       services.flatMap(({ name, ports }) =>

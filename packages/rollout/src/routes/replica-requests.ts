@@ -1,14 +1,14 @@
 import { isDeepStrictEqual } from 'node:util'
 import { callReplica, hasTimedOut, type ReplicaReply } from '@windlass/facts/replica-call'
 import type { CallReply } from '@windlass/interfaces/caller'
-import { type Stack, stackSchema } from '@windlass/stack/stack'
-import type { DescribedRelease } from '@windlass/target/holders-of'
+import type { Stack } from '@windlass/stack/stack'
 import { coversPath, type IngressRoute, servedName, withoutPrefix } from '@windlass/target/ingress-route'
 import { serviceSelects } from '@windlass/target/object-traits'
 import type { Observation, ObservedReplica } from '@windlass/target/observation'
 import type { Rendered, Resource } from '@windlass/target/resource'
 import { objectBody } from '@windlass/target/resource-body'
 import { objectId } from '@windlass/target/resource-id'
+import type { DescribedRelease } from '../records/release.ts'
 import { queryOnce } from './behind-ingress.ts'
 import { hasSameBackend, mostRedirects, redirected } from './follow-redirects.ts'
 import { type Judgement, judgeResponse } from './judge-response.ts'
@@ -43,7 +43,7 @@ export async function unchangedRequests(
   observation: Observation,
   releases: Releases,
 ): Promise<readonly ReplicaRequest[]> {
-  const [old, next] = [releases.old, releases.next].map((one) => stackSchema.safeParse(one.description).data)
+  const [old, next] = [releases.old, releases.next].map((one) => one.description)
   if (old === undefined || next === undefined) return []
   const listAll = ({ description }: DescribedRelease) =>
     listTestRequests(context, observation, description, serviceRequests(description))

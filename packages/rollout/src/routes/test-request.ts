@@ -10,7 +10,8 @@ import {
   type ResolvedCheck,
 } from '@windlass/stack/checked-workloads'
 import type { RequestCheck } from '@windlass/stack/request-check'
-import { storedStack } from '@windlass/stack/stored-stack'
+import type { Stack } from '@windlass/stack/stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { IngressRoute, RouteRequest } from '@windlass/target/ingress-route'
 import { coversPath, routeOfUrl, servedName } from '@windlass/target/ingress-route'
@@ -65,13 +66,12 @@ const handshakeHeaders = {
 }
 
 /** Returns the checks in the description of a release. A watcher's summary has them instead of the components. */
-export function checksIn(description: unknown): readonly CheckedWorkload[] {
-  const summary = description as { readonly checkedWorkloads?: readonly CheckedWorkload[] } | null | undefined
-  return summary?.checkedWorkloads ?? checkedWorkloads(storedStack(description).components)
+export function checksIn(description: Stack | undefined): readonly CheckedWorkload[] {
+  return description?.checkedWorkloads ?? checkedWorkloads(componentsIn(description))
 }
 
 /** Whether a release has an ingress or a check. If it has neither, callers can skip observing the target. */
-export function hasTestRequests(rendered: Rendered, description: unknown): boolean {
+export function hasTestRequests(rendered: Rendered, description: Stack | undefined): boolean {
   return hasIngress(rendered) || checksIn(description).length > 0
 }
 
@@ -80,8 +80,8 @@ export function hasIngress({ resources }: Rendered): boolean {
 }
 
 /** Lists the default requests that the services with a `healthPath` get as long as no route leads to them. */
-export function serviceRequests(description: unknown): readonly DirectRequest[] {
-  return Object.entries(storedStack(description).components).flatMap(([component, settings]): DirectRequest | [] => {
+export function serviceRequests(description: Stack | undefined): readonly DirectRequest[] {
+  return Object.entries(componentsIn(description)).flatMap(([component, settings]): DirectRequest | [] => {
     if (settings.kind !== 'service' || settings.healthPath === undefined || settings.checks === false) return []
     const probePort = settings.probes?.ready?.port ?? Object.keys(settings.ports ?? {})[0]
     if (probePort === undefined) return []
@@ -98,7 +98,7 @@ export function serviceRequests(description: unknown): readonly DirectRequest[] 
 export async function listTestRequests(
   context: TargetContext,
   observation: Observation,
-  description: unknown,
+  description: Stack | undefined,
   ofServices: readonly DirectRequest[] = [],
 ): Promise<readonly TestRequest[]> {
   const workloads = checksIn(description)
@@ -118,7 +118,7 @@ export async function listTestRequests(
     const { backends, service } = route
     const component = ownerOf(route)
     if (component === undefined || isOff(route)) return []
-    const checkSetting = checkSettingOf(storedStack(description).components, backends[0] ?? component, service)
+    const checkSetting = checkSettingOf(componentsIn(description), backends[0] ?? component, service)
     const isOfOtherRoute = (url: URL) => !isSameRoute(routeOfUrl(routes, url) ?? route, route)
     return { component, backends, route, routeTo, isOfOtherRoute, checkSetting }
   })

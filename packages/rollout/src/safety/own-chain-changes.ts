@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
-import { storedStack } from '@windlass/stack/stored-stack'
-import type { DescribedRelease } from '@windlass/target/holders-of'
+import { componentsIn, type StoredComponent } from '@windlass/stack/stored-stack'
 import type { Observation } from '@windlass/target/observation'
+import type { DescribedRelease } from '../records/release.ts'
 
 /** What a release changes in a chain of Windlass's own node that has a genesis. */
 export interface OwnChainChange {
@@ -21,7 +21,7 @@ export function ownChainChanges(
 ): ReadonlyMap<string, OwnChainChange> {
   const changes = wanted.rendered.workloads.flatMap(({ resource, component }) => {
     const [now, before, ...tried] = [wanted, deployed, ...later].map(
-      (release) => storedStack(release?.description).components[component],
+      (release) => componentsIn(release?.description)[component],
     )
     if (now?.kind !== 'chain' || now.genesis === undefined) return []
     const replicas = observation.resources.find(({ id }) => id === resource)?.replicas ?? []
@@ -39,7 +39,7 @@ export function ownChainChanges(
   return new Map(changes)
 }
 
-function votesOf(component: ReturnType<typeof storedStack>['components'][string] | undefined) {
+function votesOf(component: StoredComponent | undefined) {
   const votes = component?.kind === 'chain' ? component.config.signerVotes : undefined
   return Object.entries(votes ?? {}).map(([address, isFor]) => [address.toLowerCase(), isFor] as const)
 }

@@ -3,9 +3,9 @@ import { countsPower } from '@windlass/facts/chain-spec'
 import { sourceOf } from '@windlass/facts/node-source'
 import { maySign } from '@windlass/interfaces/signing'
 import { valueAt } from '@windlass/stack/path'
-import { storedStack } from '@windlass/stack/stored-stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import { type Claim, claimId, claimsExcept, type Holder, sharedClaims } from '@windlass/target/claim'
-import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
+import { holdersOf } from '@windlass/target/holders-of'
 import type { Observation, ObservedResource } from '@windlass/target/observation'
 import type { Target } from '@windlass/target/target'
 import { askMembers } from '../gates/ask-members.ts'
@@ -13,7 +13,7 @@ import { chainGateOf } from '../plan/chain-gate.ts'
 import type { Clearance } from '../plan/clearance.ts'
 import { membersOf } from '../plan/members.ts'
 import { lastDeployed, readHistory } from '../records/history.ts'
-import type { Release } from '../records/release.ts'
+import type { DescribedRelease, Release } from '../records/release.ts'
 import { type PastSigner, readSigners, withLatest, writeSigners } from '../store/signer-record.ts'
 import { readStopRecord } from '../store/stop-record.ts'
 import type { TargetContext } from '../store/target-context.ts'
@@ -32,7 +32,7 @@ interface Known {
 }
 
 /** The wanted state of a removal is an empty release. */
-const nothing: DescribedRelease = { rendered: { resources: [], workloads: [] }, description: null }
+const nothing: DescribedRelease = { rendered: { resources: [], workloads: [] }, description: undefined }
 
 /** Finds out who holds which claims, which keys have voted, and which data exists. Changes nothing. */
 export async function readSituation(
@@ -63,7 +63,7 @@ export async function readSituation(
   const wanted = holdersOf(known.wanted).map((holder) =>
     withKnown(withKeyFiles(target, holder, []), [...recorded, ...present]),
   )
-  const isSameStack = storedStack(good?.description).name === storedStack(known.wanted.description).name
+  const isSameStack = good?.description?.name === known.wanted.description?.name
   const absent = deployed.filter(({ id }) => isSameStack && !present.some((holder) => holder.id === id))
 
   const data = await inspectData(context, {
@@ -215,10 +215,7 @@ async function askChains(
   const asked = wanted.rendered.workloads.map(async (workload) => {
     const observed = observation.resources.find(({ id }) => id === workload.resource)
     const spec = chainGateOf(workload)
-    const isClique = valueAt(storedStack(wanted.description).components[workload.component]?.genesis, [
-      'config',
-      'clique',
-    ])
+    const isClique = valueAt(componentsIn(wanted.description)[workload.component]?.genesis, ['config', 'clique'])
     if (!spec || !observed?.replicas.length || (sourceOf(spec).knowsReadiness && !isClique)) return []
     // A node that has yet to be created has signed nothing.
     const running = lastDeployed(releases)?.rendered.workloads.find(({ resource }) => resource === observed.id)

@@ -2,13 +2,14 @@ import { isDeepStrictEqual } from 'node:util'
 import { describeError } from '@windlass/errors/describe-error'
 import { mayFail } from '@windlass/errors/may-fail'
 import { firstLine } from '@windlass/interfaces/log-text'
-import { parseStack } from '@windlass/stack/stack'
+import { knownStack } from '@windlass/stack/stored-stack'
 import { observeChains } from '../findings/observe-chains.ts'
 import { backupFirst } from '../intent/backup-first.ts'
 import type { Precaution } from '../intent/release/release-context.ts'
 import { runRelease } from '../intent/release/run-release.ts'
 import { releaseIntent } from '../intent/release-intent.ts'
 import { readRecentReleases } from '../records/history.ts'
+import { paragraphOf } from '../records/paragraph-of.ts'
 import {
   baseRelease,
   fitsRelease,
@@ -59,7 +60,7 @@ async function deployUpgrade(
 ): Promise<Release> {
   const { watch } = watching
   const { description, rendered } = upgradedRelease(prepared, base)
-  const stack = parseStack(description)
+  const stack = knownStack(description)
   const announce: Precaution = () => {
     const title = `The chain has halted at height ${prepared.height}, and the watcher upgrades ${Object.keys(prepared.settings).join(', ')}.`
 
@@ -115,7 +116,7 @@ async function reportEnd(
   const { height, rendered } = prepared
   const subject = `The upgrade at height ${height}`
   if (release.status !== 'deployed') {
-    const text = `${firstLine(release.paragraph ?? '')}\nNext: ${words.windlass(`history ${release.number}`)}`
+    const text = `${firstLine(paragraphOf(release) ?? '')}\nNext: ${words.windlass(`history ${release.number}`)}`
     watch.announce({ type: 'release', severity: 'critical', title: `${subject} has failed.`, text })
     return
   }

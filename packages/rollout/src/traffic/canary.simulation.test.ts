@@ -3,7 +3,7 @@ import type { Canary, Rendered, Resource } from '@windlass/target/resource'
 import { describe, expect, it } from 'vitest'
 import { extendTarget } from '../../testing/extend-target.ts'
 import { goodBody, simulatedResource } from '../../testing/simulated-body.ts'
-import { workload } from '../../testing/simulated-release.ts'
+import { stackOf, workload } from '../../testing/simulated-release.ts'
 import { SimulatedTarget } from '../../testing/simulated-target.ts'
 import { rollOutWith, type Simulation, simulate } from '../../testing/simulation.ts'
 import { planRelease } from '../plan/release/plan-release.ts'
@@ -280,7 +280,13 @@ describe('a new version that is tried first', () => {
       const simulated = await running()
       const { world, clock, connect, shares, ids, digests, releases } = simulated
       const first = connect(new SimulatedTarget(world, (call) => (call === at ? 'kill-after' : undefined)))
-      const options = { clock, description: 2, environment: 'test', intent: { kind: 'deploy' }, signal } as const
+      const options = {
+        clock,
+        description: stackOf({}),
+        environment: 'test',
+        intent: { kind: 'deploy' },
+        signal,
+      } as const
       const begin = (target: SimulatedTarget, rendered: Rendered) =>
         rollOutWith({ ...options, target, rendered, holder: 'a test', emit: () => undefined })
       const ended = await Promise.race([begin(first, release(version)), first.killed])
@@ -291,7 +297,7 @@ describe('a new version that is tried first', () => {
       expect(new Set(Object.values(digests()))).toEqual(new Set([release(remaining).resources[0]?.digest]))
       expect(world.observe().resources.find(({ id }) => id === 'sim/route')?.digest).toBe(routeOf(0).digest)
       // No release was made up from the running state.
-      expect((await releases()).map(({ description }) => description)).not.toContain(null)
+      expect((await releases()).map(({ description }) => description)).not.toContain(undefined)
       if (reached > 0 && version === remaining)
         expect(Math.min(...shares.slice(0, -1), 100)).toBeGreaterThanOrEqual(reached)
       if (ended !== undefined) break

@@ -4,9 +4,9 @@ import { simulatedSite } from '../../testing/simulated-site.ts'
 import { change } from '../change/change.ts'
 import { verifyRelease } from '../intent/release/verify-release.ts'
 import { restartIntent } from '../intent/replica-intents.ts'
-import { failedChecksOf, isBroken } from '../records/failed-checks.ts'
+import { isBroken } from '../records/failed-checks.ts'
 import { brokenReleaseWarnings, doubtfulReleaseWarnings, rollbackDestination } from '../records/rollback-destination.ts'
-import { readVerdicts } from '../records/verdicts.ts'
+import { verdictOf } from '../records/verdicts.ts'
 
 const ends = (outcome: string) => ({ verdict: { outcome } })
 
@@ -71,10 +71,9 @@ test.each([
 
 test.each(['verify', 'deploy'])('only a pass of the failed check in %s clears the mark', async (command) => {
   const statuses = { 2: 500 }
-  const { deploy, context, broken, releases, target } = await checkedSite(statuses)
+  const { deploy, context, broken, releases } = await checkedSite(statuses)
   const again = () => (command === 'verify' ? verifyRelease(context) : deploy(2))
-  const outcomes = async () =>
-    (await releases()).map(await readVerdicts({ ...context, records: target.records })).map((one) => one?.outcome)
+  const outcomes = async () => (await releases()).map(verdictOf).map((one) => one?.outcome)
   await deploy(2)
   for (const status of [500, 429, 404]) {
     statuses[2] = status
@@ -110,8 +109,7 @@ test('a rollback to a release whose page was gone names the last one that had it
   await site.deploy(2)
   await site.deploy(3)
   const releases = await site.releases()
-  const verdictOf = await readVerdicts({ ...site.context, records: site.target.records })
-  expect(doubtfulReleaseWarnings(releases, rollbackDestination({ releases }), verdictOf)).toEqual([
+  expect(doubtfulReleaseWarnings(releases, rollbackDestination({ releases }))).toEqual([
     'Release 2 was not verified: http://shop.test/ answers 404 instead of 200. The last release without such a problem is 1.',
   ])
 })
@@ -134,18 +132,4 @@ test('the last working release outlasts the pruning of the history', async () =>
   const { deploy, other, releases } = await checkedSite({ 2: 500 })
   for (; other.version < 5; other.version++) await deploy(2, { keepReleases: 1 })
   expect((await releases()).map(({ number }) => number)).toEqual([1, 4, 5])
-})
-
-const keptBy040 =
-  ', but the release was not rolled back, because migrate may have migrated data. Correct it, or use `windlass rollback` if that is safe'
-
-test.each([
-  [`http://shop.test/ answers 500 instead of 200${keptBy040}`, ['http://shop.test/']],
-  [`/items of api fails its check: it answers 500 instead of 2xx${keptBy040}`, ['/items of api']],
-  [`the entry answers http://shop.test/ with its own error 502${keptBy040}`, ['http://shop.test/']],
-  ['http://shop.test/ answers 500 instead of 200, and it did not work before this release either', []],
-  ['http://shop.test/ was down for 14 s, which the plan did not announce', []],
-])('a release of 0.4.0 that has recorded "%s" has failed %j', (what, names) => {
-  const paragraph = `not verified: ${what}; run \`windlass verify\``
-  expect(failedChecksOf({ paragraph }).map(({ name }) => name)).toEqual(names)
 })

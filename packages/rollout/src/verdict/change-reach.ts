@@ -1,4 +1,5 @@
-import { type StoredStack, storedStack } from '@windlass/stack/stored-stack'
+import type { Stack } from '@windlass/stack/stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import { composeProjectOf } from '@windlass/target/object-traits'
 import { isJobWorkload, type Rendered } from '@windlass/target/resource'
 import { objectBody } from '@windlass/target/resource-body'
@@ -27,18 +28,18 @@ export class ChangeReach {
   /** Whether the change is the deletion at the end of a release. Any route may have needed what was deleted. */
   readonly isDeletion: boolean
   readonly #plan: RunnablePlan
-  readonly #description: unknown
-  readonly #components: StoredStack['components']
+  readonly #description: Stack | undefined
+  readonly #components: ReturnType<typeof componentsIn>
   /** Maps a component to those that it uses directly. */
   readonly #uses = new Map<string, readonly string[]>()
   /** The operations that change what runs. */
   readonly operations: readonly AnyOperation[]
 
-  constructor(plan: RunnablePlan, description: unknown, { isDeletion = false } = {}) {
+  constructor(plan: RunnablePlan, description: Stack | undefined, { isDeletion = false } = {}) {
     this.isDeletion = isDeletion
     this.#plan = plan
     this.#description = description
-    this.#components = storedStack(description).components
+    this.#components = componentsIn(description)
     this.operations = plan.operations.filter(
       (one) => changingKinds.includes(one.kind) && !('hasRun' in one && one.hasRun),
     )

@@ -1,4 +1,4 @@
-import type { FailedCheck } from '../records/known-facts.ts'
+import type { FailedCheck } from '../records/failed-checks.ts'
 import { withoutPort } from '../routes/test-request.ts'
 import type { CheckResult, FailedResult } from './final-checks/final-check.ts'
 

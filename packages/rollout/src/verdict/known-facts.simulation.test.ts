@@ -5,7 +5,6 @@ import { verifyRelease } from '../intent/release/verify-release.ts'
 import { readMigrations } from '../records/breaking-migration.ts'
 import { failedChecksOf, isBroken } from '../records/failed-checks.ts'
 import { recordName } from '../records/release.ts'
-import { breakingMigrationRemark } from '../records/released-sentences.ts'
 import { rollbackDestination } from '../records/rollback-destination.ts'
 import { commandOf } from '../store/command.ts'
 import { releaseEvent } from '../watch/release-event.ts'
@@ -53,7 +52,7 @@ describe('that the old version fails on the migrated data', () => {
     const app = await SimulatedApp.start({ fault: 'none', migration: 'breaking' })
     await app.type(deploy, { by, at: 'the updated API' })
     await app.type(deploy)
-    expect((await app.simulation.releases())[1]?.paragraph).toContain(breakingMigrationRemark)
+    expect((await app.simulation.releases())[1]?.hasBreakingMigration).toBe(true)
     app.simulation.world.records.delete('facts-of-releases')
     expect(await app.rollbackRefusal()).toBe(refused)
   })

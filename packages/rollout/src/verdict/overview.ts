@@ -8,11 +8,10 @@ import type { Finding } from '../findings/finding.ts'
 import { type SnapshotOptions, takeSnapshot } from '../findings/snapshot.ts'
 import { type ReleaseStatusReport, statusWithReleases } from '../findings/status.ts'
 import { readActions } from '../records/action-history.ts'
-import { unrecordedVerdict } from '../records/conversions/unrecorded-verdict.ts'
 import { brokenOffRelease, expectedRelease, latestRelease } from '../records/history.ts'
 import type { Release } from '../records/release.ts'
 import type { Verdict } from '../records/verdict-schema.ts'
-import { readVerdicts } from '../records/verdicts.ts'
+import { verdictOf } from '../records/verdicts.ts'
 import { commandOf } from '../store/command.ts'
 import type { TargetContext } from '../store/target-context.ts'
 import { openChecksIn } from './open-checks/shown-checks.ts'
@@ -40,7 +39,6 @@ export interface Overview extends ReleaseStatusReport {
 }
 
 export async function overviewOf(context: TargetContext & Pick<SnapshotOptions, 'sparesRoutes'>): Promise<Overview> {
-  const { target, signal } = context
   const seen = await takeSnapshot({
     ...context,
     depth: context.sparesRoutes ? 'replicas' : 'everything',
@@ -53,9 +51,7 @@ export async function overviewOf(context: TargetContext & Pick<SnapshotOptions, 
   const release = brokenOff && brokenOff.intent.kind !== 'remove' ? brokenOff : latestRelease(releases)
   const newest = releases.at(-1)
   const { findings, problems } = status
-  const verdictOf =
-    release && (await readVerdicts({ records: target.records, signal }).catch(mayFail({ fallback: unrecordedVerdict })))
-  const stored = release && verdictOf?.(release)
+  const stored = release && verdictOf(release)
   const mayHaveRecovered = release && stored?.whyKept !== undefined && seen.unverified
   const current = mayHaveRecovered ? withOpenChecks(stored, release, seen.unverified) : stored
   const verdict =

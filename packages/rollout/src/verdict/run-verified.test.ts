@@ -6,9 +6,8 @@ import { chainRelease, workload } from '../../testing/simulated-release.ts'
 import { type Simulation, simulate } from '../../testing/simulation.ts'
 import type { DeployResult } from '../intent/release/release-context.ts'
 import { verifyRelease } from '../intent/release/verify-release.ts'
-import type { Action } from '../records/action-history.ts'
-import { unverifiedIn } from '../records/conversions/open-checks.ts'
-import { readVerdicts } from '../records/verdicts.ts'
+import { type Action, readActions } from '../records/action-history.ts'
+import { paragraphOf } from '../records/paragraph-of.ts'
 import type { RolloutEvent } from '../run/rollout-event.ts'
 
 const observe = { defaultMs: 20_000 }
@@ -68,7 +67,7 @@ function crashBeforeItsRestart(): Fault {
   }
 }
 
-const paragraphOf = (result: DeployResult) => ('release' in result ? result.release.paragraph : undefined)
+const textOf = (result: DeployResult) => ('release' in result ? paragraphOf(result.release) : undefined)
 
 describe('a new version', () => {
   test.each([
@@ -79,7 +78,7 @@ describe('a new version', () => {
     const simulation = await running(services(1))
     afflict(simulation, services(2), fault)
     const result = await simulation.deploy(services(2), { observe })
-    expect([result.state, paragraphOf(result)]).toEqual(['rolled-back', expect.stringContaining(reason)])
+    expect([result.state, textOf(result)]).toEqual(['rolled-back', expect.stringContaining(reason)])
   })
 
   test('is rolled back if it stays ready but stops answering', async () => {
@@ -99,7 +98,7 @@ describe('a new version', () => {
     afflict(simulation, services(2), stateBetween('unknown', 4_000, 60_000))
     simulation.clock.sleep({ ms: 70_000, signal }).then(() => simulation.world.changes.emit('change'))
     const result = await simulation.deploy(services(2), { observe })
-    expect([result.state, paragraphOf(result)]).toEqual([
+    expect([result.state, textOf(result)]).toEqual([
       'deployed',
       expect.stringMatching(/^not verified: api0-0 .* could not be read/),
     ])
@@ -110,7 +109,7 @@ describe('a new version', () => {
       const { clock, deploy } = await running(services(1, 28))
       const startedMs = clock.nowMs()
       const result = await deploy(services(2, 28), { observe: { defaultMs }, timeoutMs: 30_000 })
-      expect([result.state, paragraphOf(result)]).toEqual(['deployed', undefined])
+      expect([result.state, textOf(result)]).toEqual(['deployed', undefined])
       return clock.nowMs() - startedMs
     }
     expect(Math.abs((await tookMs(20_000)) - (await tookMs(0)) - 20_500)).toBeLessThan(1_000)
@@ -119,13 +118,13 @@ describe('a new version', () => {
   test('is not verified if a new edit ends the wait', async () => {
     const { deploy } = await running(services(1))
     const result = await deploy(services(2), { observe: { ...observe, cutShort: AbortSignal.abort() } })
-    expect(paragraphOf(result)).toContain('a new edit ended the wait')
+    expect(textOf(result)).toContain('a new edit ended the wait')
   })
 
   test('is not verified if its predecessor had to be killed', async () => {
     const simulation = await running(services(1))
     afflict(simulation, services(2), ({ readiness }) => ({ killedAtMs: readiness.sinceMs }))
-    expect(paragraphOf(await simulation.deploy(services(2)))).toMatch(/^not verified: api0-0 did not stop/)
+    expect(textOf(await simulation.deploy(services(2)))).toMatch(/^not verified: api0-0 did not stop/)
   })
 })
 
@@ -143,7 +142,7 @@ describe('the first replaced node of a chain', () => {
   test('is judged until the release ends', async () => {
     const simulation = await running(chainRelease({}))
     afflict(simulation, next, crashAfter(40_000))
-    expect(paragraphOf(await simulation.deploy(next, { observe }))).toContain('node-0 did not stay up')
+    expect(textOf(await simulation.deploy(next, { observe }))).toContain('node-0 did not stay up')
   })
 
   test('may lose its readiness while its peer is replaced', async () => {
@@ -163,14 +162,14 @@ describe('the first replaced node of a chain', () => {
       isPeerAway && one.ordinal === 0 ? stateBetween('progressing', 0, readyMs)(one, readyMs) : undefined,
     )
     const result = await simulation.deploy(next, { observe, emit })
-    expect([result.state, paragraphOf(result)]).toEqual(['deployed', undefined])
+    expect([result.state, textOf(result)]).toEqual(['deployed', undefined])
   })
 })
 
 test('a first deploy says that it does not wait, and `verify` completes it', async () => {
   const { deploy, clock, target, releases } = simulate()
   const startedMs = clock.nowMs()
-  expect(unverifiedIn(paragraphOf(await deploy(services(1), { observe })))).toEqual([
+  expect(Object(await deploy(services(1), { observe })).verdict.unverified).toMatchObject([
     { what: expect.stringContaining('a first deploy does not wait'), command: 'windlass verify', kind: 'first-start' },
   ])
   expect(clock.nowMs() - startedMs).toBeLessThan(5_000)
@@ -193,7 +192,7 @@ test('the history has an action as failed if the verification after it fails', a
   await deploy(rendered)
   for (const { id } of rendered.resources) await target.remove({ id, volumes: 'keep', signal })
   const after = {
-    version: 1,
+    version: 2,
     number: 1,
     status: 'done',
     what: 'restore',
@@ -201,8 +200,7 @@ test('the history has an action as failed if the verification after it fails', a
     createdAtMs: 1,
     operations: [],
   } satisfies Action
-  const outcome = async () => (await readVerdicts({ records: target.records, signal }))(after)?.outcome
-  expect(await outcome()).toBe('verified')
+  const outcome = async () => (await readActions({ records: target.records, signal }))[0]?.verdict?.outcome
   await verifyRelease({ target, clock, signal, after, holder: 'a test', emit: () => undefined })
   expect(await outcome()).toBe('failed')
 })

@@ -1,5 +1,5 @@
 import { stallTopic, type Unverified } from '@windlass/facts/gate-state'
-import { storedStack } from '@windlass/stack/stored-stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import type { Observation } from '@windlass/target/observation'
 import type { AnyOperation } from '../plan/action-operation.ts'
 import { migrationJobsOf } from '../plan/data/migration-jobs.ts'
@@ -8,7 +8,7 @@ import { type RunPlanOptions, runPlan } from '../run/run-plan.ts'
 import { ChangeTimeline } from './change-timeline.ts'
 import { type DecidedFault, decideOn } from './decision/circumstances.ts'
 import { EarlyChecks } from './early-checks/early-checks.ts'
-import { failedChecksAmong, failuresAmong } from './failed-results.ts'
+import { failuresAmong } from './failed-results.ts'
 import { type CheckResult, type FailedResult, unverifiedAmong } from './final-checks/final-check.ts'
 import { RunningChecks } from './final-checks/running-checks.ts'
 import type { Trace } from './judge.ts'
@@ -120,15 +120,13 @@ async function runGates(run: VerifiedRun, early: EarlyChecks, timeline: ChangeTi
 
 /** Whether a route leads to a service that does not sign. Each replica of a worker or a signer may have a task of its own. */
 function isProvenByClients(run: VerifiedRun, name: string): boolean {
-  const { components } = storedStack(descriptionOf(run))
+  const components = componentsIn(descriptionOf(run))
   const isRouted = Object.values(components).some(({ routes }) => routes?.some(({ component }) => component === name))
   return isRouted && !components[name]?.signs
 }
 
-/** Records the failures among these results, and decides on each. That only ends the run: `releaseInOrder` starts a rollback. */
-async function decideOnEach(run: VerifiedRun, results: readonly CheckResult[]) {
-  const checks = failedChecksAmong(results)
-  if (checks.length > 0) await run.facts?.recordFailedChecks(checks)
+/** Decides on each failure among these results. That only ends the run: `releaseInOrder` starts a rollback. */
+function decideOnEach(run: VerifiedRun, results: readonly CheckResult[]) {
   return Promise.all(
     failuresAmong(results).map(async ({ failure, fault }) => ({ failure, ...(await decideOn(run, fault)) })),
   )

@@ -1,6 +1,6 @@
+import type { Stack } from '@windlass/stack/stack'
 import { hasCondition } from '@windlass/target/condition'
 import type { Observation } from '@windlass/target/observation'
-import { z } from 'zod'
 import type { Circumstances } from '../decision/decide.ts'
 import type { RunnablePlan } from '../plan/action-operation.ts'
 import type { Plan } from '../plan/plan.ts'
@@ -38,7 +38,7 @@ export interface VerifiedRun extends RunPlanOptions {
   readonly release: Release | undefined
   readonly plan: RunPlanOptions['plan'] & Partial<Pick<Plan, 'ends' | 'rerunJobs'>>
   /** The description of what runs afterwards, if it is not that of `release`. */
-  readonly description?: unknown
+  readonly description?: Stack | null | undefined
   /** The release that ran before. The checks that fail on it have worked on an earlier one. */
   readonly previous?: Release | undefined
   /** The releases that this one takes over. It answers for their changes too. */
@@ -66,9 +66,6 @@ export interface DescribedRun extends Pick<VerifiedRun, 'release' | 'description
   readonly plan: RunnablePlan
 }
 
-const describedSchema = z.object({
-  timeouts: z.object({ observeSeconds: z.number().optional(), patienceSeconds: z.number().optional() }),
-})
 const defaultPatienceSeconds = 30
 
 export function isObserved(options: VerifiedRun): boolean {
@@ -83,13 +80,13 @@ export function urgentRun(options: VerifiedRun): string | undefined {
 
 export function observeMsOf({ observe, release }: VerifiedRun): number {
   if (observe === undefined) return 0
-  const seconds = describedSchema.safeParse(release?.description).data?.timeouts.observeSeconds
+  const seconds = release?.description?.timeouts?.observeSeconds
   return observe.chosenMs ?? (seconds === undefined ? observe.defaultMs : seconds * 1000)
 }
 
 /** Returns how long a new version may give wrong responses. */
 export function wrongResponsesMsOf(run: VerifiedRun): number {
-  const seconds = describedSchema.safeParse(descriptionOf(run)).data?.timeouts.patienceSeconds
+  const seconds = descriptionOf(run)?.timeouts?.patienceSeconds
   return patienceMsOf(run, (seconds ?? defaultPatienceSeconds) * 1000)
 }
 
@@ -122,8 +119,8 @@ export function hasGates({ stage, plan }: VerifiedRun): boolean {
   return stage !== 'action' || plan.operations.some(({ kind }) => kind === 'gate')
 }
 
-export function descriptionOf({ description, release }: DescribedRun): unknown {
-  return description ?? release?.description
+export function descriptionOf({ description, release }: DescribedRun): Stack | undefined {
+  return description === null ? undefined : (description ?? release?.description)
 }
 
 /** Returns the reach of the plan, together with that of the releases that it takes over. */

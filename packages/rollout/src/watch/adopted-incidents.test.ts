@@ -17,7 +17,7 @@ const release: Release = {
   environment: 'live',
   by: 'a test',
   createdAtMs: 0,
-  description: null,
+  description: undefined,
   operations: [],
   rendered: {
     resources: ids.map((id) => ({ ...shared, id, phase: 'application', needs: [], body: {} })),

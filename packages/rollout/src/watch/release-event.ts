@@ -2,11 +2,11 @@ import { firstLine } from '@windlass/interfaces/log-text'
 import type { WatchEvent } from '@windlass/interfaces/watcher-report'
 import type { CommandWords } from '../findings/advice.ts'
 import { isRisk } from '../plan/unverified.ts'
-import { unrecordedVerdict } from '../records/conversions/unrecorded-verdict.ts'
 import { failedChecksOf } from '../records/failed-checks.ts'
 import { intentText } from '../records/history.ts'
 import { type Release, statusInWords } from '../records/release.ts'
 import { verdictLines } from '../records/verdict-schema.ts'
+import { verdictOf } from '../records/verdicts.ts'
 
 export function hasFailed(release: Release): boolean {
   const { status } = release
@@ -18,7 +18,7 @@ export function hasFailed(release: Release): boolean {
 export function releaseEvent(
   release: Release,
   words: CommandWords,
-  verdict = unrecordedVerdict(release),
+  verdict = verdictOf(release),
 ): Omit<WatchEvent, 'id' | 'atMs'> {
   const { number, status, by, paragraph } = release
   const ending =

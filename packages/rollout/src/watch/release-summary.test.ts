@@ -1,6 +1,6 @@
 import type { RecordStore } from '@windlass/target/record-store'
 import { expect, test } from 'vitest'
-import { chainRelease } from '../../testing/simulated-release.ts'
+import { chainRelease, stackOf } from '../../testing/simulated-release.ts'
 import { simulate } from '../../testing/simulation.ts'
 import { recordName } from '../records/release.ts'
 import { summarizedRecords, watcherRecords } from './release-summary.ts'
@@ -26,7 +26,11 @@ async function written(components: object) {
   const { resources = [] } = release?.rendered ?? {}
   const secret = { ...resources[0], id: 'v1/Secret/db', body: { stringData: { password: 'hunter2' } } }
   const rendered = { ...release?.rendered, resources: [...resources, secret] }
-  const value = { ...release, rendered, description: { components, password: 'hunter2' } }
+  const value = {
+    ...release,
+    rendered,
+    description: stackOf({ ...components, api: { kind: 'service', image: 'api', env: { PASSWORD: 'hunter2' } } }),
+  }
   const shared = { summary: store(), repairs: store() }
   const records = summarizedRecords(store(), shared)
   await records.write({ name: recordName('release', 1), value, signal })

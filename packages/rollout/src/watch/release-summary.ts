@@ -1,12 +1,12 @@
 import { mayFail } from '@windlass/errors/may-fail'
 import { firstLine } from '@windlass/interfaces/log-text'
+import { checkSummary } from '@windlass/stack/check-summary'
 import type { RecordStore } from '@windlass/target/record-store'
 import { hasKindName } from '@windlass/target/resource-id'
-import { withUnverified } from '../plan/unverified.ts'
 import type { Action } from '../records/action-history.ts'
-import { unverifiedIn } from '../records/conversions/open-checks.ts'
-import { readUsableReleases } from '../records/history.ts'
+import { readUsableReleases, writeRelease } from '../records/history.ts'
 import { type Release, recordName, recordPrefixes, watcherIn } from '../records/release.ts'
+import { plainVerdict } from '../records/verdicts.ts'
 import { checksIn } from '../routes/test-request.ts'
 import { isConfined } from './troubles.ts'
 
@@ -40,9 +40,9 @@ export function summarizedRecords(
   const publish = async (signal: AbortSignal) => {
     if (!isWatched) return
     const { releases } = await readUsableReleases({ records, signal })
-    const recent = new Map(releases.map((release) => [recordName('release', release.number), release]))
+    const recent = new Set(releases.map(({ number }) => recordName('release', number)))
     await repairs.create(signal)
-    for (const [name, release] of recent) await summary.write({ name, value: summaryOf(release), signal })
+    for (const release of releases) await writeRelease({ records: summary, signal, release: summaryOf(release) })
     for (const name of await summary.list({ prefix: recordPrefixes.release, signal }))
       if (!recent.has(name)) await summary.remove({ name, signal })
     // The watcher numbers its actions after the newest one.
@@ -123,14 +123,16 @@ function summaryOf(release: Release): Release {
     by,
     createdAtMs,
     finishedAtMs,
-    description: checkedWorkloads.length > 0 ? { checkedWorkloads } : null,
+    description: checkedWorkloads.length > 0 ? checkSummary(checkedWorkloads) : undefined,
     rendered: { ...rendered, resources },
     operations: [],
-    paragraph: paragraph && withUnverified(firstLine(paragraph), unverifiedIn(paragraph)),
+    paragraph: paragraph && firstLine(paragraph),
+    verdict: plainVerdict(status, release.verdict?.unverified),
+    failedChecks: release.failedChecks,
     rollback: rollback && { ...rollback, operations: [] },
   }
 }
 
-function summaryOfAction({ failure: _, paragraph: __, ...action }: Action): Action {
+function summaryOfAction({ failure: _, paragraph: __, verdict: ___, ...action }: Action): Action {
   return isConfined(action) ? action : { ...action, operations: [] }
 }

@@ -2,7 +2,7 @@ import { isRecord } from '@windlass/interfaces/json-text'
 import { describe, expect, test } from 'vitest'
 import { extendTarget } from '../../testing/extend-target.ts'
 import { goodBody, simulatedResource } from '../../testing/simulated-body.ts'
-import { workload } from '../../testing/simulated-release.ts'
+import { stackOf, workload } from '../../testing/simulated-release.ts'
 import { simulate } from '../../testing/simulation.ts'
 import { returnTo } from '../intent/release-intent.ts'
 import { releaseFormat } from '../records/release.ts'
@@ -25,7 +25,7 @@ async function withOldWatcher() {
       simulatedResource({ id: 'sim/app', body: { ...goodBody, replicas: 1, version } }),
       simulatedResource({ id: 'sim/watcher', body: { ...goodBody, replicas: 1, says: 'old' } }),
     ]
-    const description = { components: { watcher: { kind: 'watcher', image: 'old' } } }
+    const description = stackOf({ watcher: { kind: 'watcher', image: 'old' } })
     await deploy({ resources, workloads: resources.map((one) => workload(one, 1)) }, { description })
   }
   extendTarget(target, {

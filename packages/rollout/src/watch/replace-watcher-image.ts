@@ -1,4 +1,4 @@
-import { componentsAsStored, storedStack } from '@windlass/stack/stored-stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { Rendered } from '@windlass/target/resource'
 import { change } from '../change/change.ts'
@@ -54,17 +54,17 @@ function applyOnly(name: string, rendered: Rendered, intent: ReleasePurpose) {
 
 function withWatcherImage(release: Release, image: string): Release {
   const name = watcherIn(release.description)
-  const components = componentsAsStored(release.description)
+  const components = componentsIn(release.description)
   const watcher = components[name ?? '']
-  if (name === undefined || watcher?.image === image) return release
+  if (name === undefined || watcher?.kind !== 'watcher' || watcher.image === image) return release
   const resources = release.rendered.resources.map((resource) => {
     const text = JSON.stringify(resource.body)
-    if (resource.component !== name || !text.includes(`"${watcher?.image}"`)) return resource
-    const body: unknown = JSON.parse(text.replaceAll(`"${watcher?.image}"`, `"${image}"`))
+    if (resource.component !== name || !text.includes(`"${watcher.image}"`)) return resource
+    const body: unknown = JSON.parse(text.replaceAll(`"${watcher.image}"`, `"${image}"`))
     return { ...resource, body, digest: digestOf(body) }
   })
-  const description = {
-    ...storedStack(release.description),
+  const description = release.description && {
+    ...release.description,
     components: { ...components, [name]: { ...watcher, image } },
   }
   return { ...release, description, rendered: { ...release.rendered, resources } }

@@ -1,12 +1,12 @@
 import { isCodedError } from '@windlass/errors/coded-error'
 import { describe, expect, it } from 'vitest'
 import { loadLocalStack, setConfig } from '../../testing/local-stack.ts'
-import { parseStack, type Stack } from '../stack.ts'
+import { type Stack, stackSchema } from '../stack.ts'
 import type { StackChange } from './change.ts'
 import { changeStack } from './change-stack.ts'
 
 /** The stack as stored with a release. */
-const stored = (stack: Stack): unknown => JSON.parse(JSON.stringify(stack))
+const stored = (stack: Stack): Stack => JSON.parse(JSON.stringify(stack))
 
 async function change(wanted: StackChange) {
   return changeStack({ description: stored(await loadLocalStack()), change: wanted })
@@ -94,18 +94,13 @@ describe('a change to a stored stack', () => {
       'upgrades[0].height',
     )
   })
-
-  it('is refused if this version cannot read the stored stack', () => {
-    const wanted: StackChange = { kind: 'replicas', component: 'node', replicas: 5 }
-    expect(() => changeStack({ description: { name: 'x' }, change: wanted })).toThrow('stored stack file')
-  })
 })
 
 const autoscaling = { maxReplicas: 12 }
 
 function stackOf(component: Readonly<Record<string, unknown>>): Stack {
   const place = { environment: 'local', target: 'local', preflight: {} }
-  return parseStack({ name: 'tested', ...place, components: { it: component } })
+  return stackSchema.parse({ name: 'tested', ...place, components: { it: component } })
 }
 
 function scale(component: Readonly<Record<string, unknown>>, replicas: number): unknown {

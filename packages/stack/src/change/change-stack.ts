@@ -4,7 +4,7 @@ import { valueAt } from '../path.ts'
 import { unknownComponent } from '../problem.ts'
 import { adoptedImageHint } from '../references.ts'
 import { nodeKeyName, quorumOf } from '../replicas.ts'
-import { parseStack, type Stack } from '../stack.ts'
+import type { Stack } from '../stack.ts'
 import { editOf, type StackChange } from './change.ts'
 import { withComponents } from './with-components.ts'
 import { withValue } from './write-change.ts'
@@ -18,13 +18,13 @@ import { withValue } from './write-change.ts'
  * `STACK_INVALID` if the changed stack is invalid.
  */
 export function changeStack(options: {
-  readonly description: unknown
+  readonly description: Stack
   readonly change: StackChange
   readonly directory?: string
   readonly exists?: (path: string) => boolean
 }): Stack {
   const { change, directory, exists } = options
-  const stack = parseStack(options.description)
+  const stack = options.description
   const component = stack.components[change.component]
   if (component === undefined) throw unknownComponent(change.component, Object.keys(stack.components), 'release')
   if (change.kind === 'replicas') checkReplicas(change.component, component, change.replicas)

@@ -1,13 +1,15 @@
 import { expect, test } from 'vitest'
-import { parseStack } from '../stack.ts'
-import { storedStack } from '../stored-stack.ts'
+import { stackSchema } from '../stack.ts'
+import { currentDescription } from './stored-description.ts'
+
+const read = (stored: object) => stackSchema.parse(currentDescription(stored))
 
 function description(config: object) {
   const detector = { kind: 'detector', sources: [{ kind: 'blocks', path: 'mainnet-sample' }], config }
   return { name: 'shop', environment: 'local', target: 'local', preflight: {}, components: { detector } }
 }
 
-test.each([parseStack, storedStack])('a stored `onlineForest` is dropped by %o', (read) => {
+test('a stored `onlineForest` is dropped', () => {
   const { components } = read(description({ alertsPerDay: 7, onlineForest: 'shadow' }))
   expect(components).toEqual(read(description({ alertsPerDay: 7 })).components)
   expect(components['detector']).toMatchObject({ replicas: 1, config: { alertsPerDay: 7 } })
@@ -19,7 +21,7 @@ test.each([
 ])('a stored Kafka of Strimzi with %j opens as an external one at %s', (settings, address) => {
   const topics = { orders: { partitions: 8, retentionHours: 168 } }
   const kafka = { kind: 'broker', form: 'strimzi', bootstrap: [], ports: { kafka: 9192, controller: 9093 }, topics }
-  const { components } = parseStack({
+  const { components } = read({
     name: 'shop',
     environment: 'staging',
     target: { kubernetes: { context: 'own', namespace: 'shop' } },
@@ -30,4 +32,9 @@ test.each([
     kafka: { form: 'external', bootstrap: [address], topics },
     own: { form: 'brokers' },
   })
+})
+
+test('the summary for a watcher keeps its checks', () => {
+  const checkedWorkloads = [{ name: 'api', checks: false }]
+  expect(read({ checkedWorkloads })).toMatchObject({ components: {}, checkedWorkloads })
 })

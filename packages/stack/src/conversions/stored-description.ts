@@ -1,6 +1,11 @@
 import { z } from 'zod'
+import { checkSummary } from '../check-summary.ts'
+import type { CheckedWorkload } from '../derived/checked-workloads.ts'
 
 const storedSchema = z.looseObject({ name: z.string(), components: z.record(z.string(), z.unknown()) })
+
+/** Up to format 11, the summary for a watcher had no other field. */
+const summarySchema = z.strictObject({ checkedWorkloads: z.custom<readonly CheckedWorkload[]>(Array.isArray) })
 
 const strimziSchema = z.looseObject({
   kind: z.literal('broker'),
@@ -16,8 +21,10 @@ const onlineForestSchema = z.looseObject({
 
 /** Converts a description that any version has stored into the present format. */
 export function currentDescription(description: unknown): unknown {
+  const summary = summarySchema.safeParse(description).data
+  if (summary) return checkSummary(summary.checkedWorkloads)
   const stored = storedSchema.safeParse(description).data
-  if (stored === undefined) return description
+  if (stored === undefined) return description ?? undefined
   const components = Object.entries(stored.components).map(([name, component]) => [
     name,
     withoutRemovedSettings(withStrimziAsExternal(component, name, stored.name)),
@@ -26,7 +33,7 @@ export function currentDescription(description: unknown): unknown {
 }
 
 /** Formats up to 11 stored the `onlineForest` of a detector, which had no effect. */
-export function withoutRemovedSettings(component: unknown): unknown {
+function withoutRemovedSettings(component: unknown): unknown {
   const detector = onlineForestSchema.safeParse(component).data
   if (detector === undefined) return component
   const { onlineForest: _, ...config } = detector.config

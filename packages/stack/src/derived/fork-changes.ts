@@ -1,13 +1,18 @@
 import { forkChanges, passedForks } from '@windlass/chain/schemas/fork-changes'
 import { genesisConfigOf } from '@windlass/chain/schemas/genesis'
-import { storedStack } from '../stored-stack.ts'
+import type { Stack } from '../stack.ts'
+import { componentsIn } from '../stored-stack.ts'
 
 export type ForkChanges = ReturnType<typeof forkChanges>
 
 /** Lists the forks and transitions that differ between two descriptions of a chain of Windlass's own node; `undefined` for any other chain. */
-export function ownForkChanges(component: string, before: unknown, after: unknown): ForkChanges | undefined {
+export function ownForkChanges(
+  component: string,
+  before: Stack | undefined,
+  after: Stack | undefined,
+): ForkChanges | undefined {
   const [old, wanted] = [before, after].map((description) => {
-    const { genesis } = storedStack(description).components[component] ?? {}
+    const { genesis } = componentsIn(description)[component] ?? {}
     return genesis && genesisConfigOf(genesis)
   })
   return old && wanted && forkChanges(old, wanted)

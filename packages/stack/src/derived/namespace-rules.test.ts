@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
-import { parseStack } from '../stack.ts'
+import { stackSchema } from '../stack.ts'
 import { rulesOf, withFormerRules } from './namespace-rules.ts'
 
 const settings = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings' } }
 const stackOf = (files: object, rules?: object) =>
-  parseStack({
+  stackSchema.parse({
     name: 'shop',
     environment: 'production',
     target: { kubernetes: { context: 'one', namespace: 'shop' } },

@@ -13,7 +13,7 @@ import { objectClaims } from './object-claims.ts'
 
 type SecretSource = Readonly<Partial<Record<'from' | 'path' | 'name' | 'key' | 'variable', string>>>
 
-/** The fields of a stored component that claims come from. Every released format has them in this form, or lacks them. */
+/** The fields of a stored component that claims come from. */
 interface StoredComponent extends SigningFields, DataFields {
   readonly secrets?: Readonly<Record<string, SecretSource>>
   readonly signers?: SecretSource
@@ -32,18 +32,18 @@ interface StoredComponent extends SigningFields, DataFields {
 
 type StoredComponents = Readonly<Record<string, StoredComponent>>
 
-export interface DescribedRelease {
+interface DescribedRelease {
   readonly rendered: Rendered
-  /** The stack that it was rendered from; `null` if that is unknown. */
-  readonly description: unknown
+  /** The stack that it was rendered from, if that is known. */
+  readonly description?: { readonly components: Readonly<Record<string, object>> } | undefined
 }
 
 /**
  * Derives the keys, data and ports that each workload of a release holds. Claims are no part of a release, so they restart
- * nothing, and a release of an earlier Windlass has them too.
+ * nothing.
  */
 export function holdersOf({ rendered, description }: DescribedRelease): readonly Holder[] {
-  const components = ((isRecord(description) && description['components']) || {}) as StoredComponents
+  const components = (description?.components ?? {}) as StoredComponents
   return rendered.resources.flatMap((resource) => {
     if (resource.trialOf !== undefined) return []
     const gates = rendered.workloads.find((workload) => workload.resource === resource.id)?.gates ?? []

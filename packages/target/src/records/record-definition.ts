@@ -43,7 +43,10 @@ export function laterFormatError(
     return issues.some((one) => one.code === 'invalid_value' && one.path.join() === key && one.values.every(isBelow))
   }
   const knowsFormat = schema instanceof z.ZodObject && 'format' in schema.shape
-  const hasLaterFormat = knowsFormat ? isAboveKnown('format') : typeof stored['format'] === 'number'
+  // Damage adds no fields, but a later version adds settings.
+  const hasFurtherFields = issues.length > 0 && issues.every(({ code }) => code === 'unrecognized_keys')
+  const hasLaterFormat =
+    typeof stored['format'] === 'number' && (!knowsFormat || isAboveKnown('format') || hasFurtherFields)
   if (!hasLaterFormat && !isAboveKnown('version')) return undefined
   return new CodedError('ROLLOUT_LATER_FORMAT', `A later version of Windlass has written the record ${place}.`, {
     hint: 'Upgrade Windlass. Until then, `stop`, `down` and `logs` work.',

@@ -20,6 +20,8 @@ interface StoredDefinition<Value> extends RecordDefinition<Value> {
   readonly isHistory?: boolean
   /** Only the holder of the lock writes this record, so that holder need not read it twice. */
   readonly isWrittenUnderLock?: boolean
+  /** Converts content of an earlier format for the schema, and returns any other as it is. The record is not rewritten. */
+  readonly convert?: (content: unknown, stored: StoredRecords) => Promise<unknown>
 }
 
 interface UnreadableRecord {
@@ -66,9 +68,10 @@ class StoredRecord<Value> {
       return new CodedError('ROLLOUT_RECORD_INVALID', message, { hint, cause, details: { record: name } })
     }
     try {
-      const { isWrittenUnderLock = false } = this.definition
+      const { isWrittenUnderLock = false, convert, schema } = this.definition
       const content = await records.read({ name, isWrittenUnderLock, signal })
-      const { data: value, error } = this.definition.schema.optional().safeParse(content)
+      const current = convert ? await convert(content, { records, signal }) : content
+      const { data: value, error } = schema.optional().safeParse(current)
       if (error) return remember(content, laterFormatError(this.definition, content, name) ?? damageOf(error))
       unreadable.get(records)?.delete(name)
       return { value }

@@ -8,7 +8,7 @@ import { openRestores } from '@windlass/rollout/restore-record'
 import { mayHoldKey } from '@windlass/rollout/unnamed-starts'
 import type { Component, ComponentOf } from '@windlass/stack/component'
 import { nameFrom } from '@windlass/stack/name'
-import { parseStack, type Stack } from '@windlass/stack/stack'
+import type { Stack } from '@windlass/stack/stack'
 import { canonicalJson } from '@windlass/target/canonical-json'
 import type { Holder } from '@windlass/target/claim'
 import { hasCondition } from '@windlass/target/condition'
@@ -43,7 +43,7 @@ export async function leaveServer(target: OpenedTarget, yes: boolean, context: C
   const signal = context.interruption.drain
   const releases = await readRecentReleases({ records: target.records, signal })
   const release = latestRelease(releases)
-  const stack = release?.description ? parseStack(release.description) : undefined
+  const stack = release?.description
   const isRunning = expectedRelease(releases) !== undefined
   if (release === undefined || stack === undefined || (isRunning && projectsOf(stack).length === 0))
     throw usageError(

@@ -4,7 +4,7 @@ import { volumesOf } from '@windlass/rollout/choose-backups'
 import { expectedRelease, readRecentReleases } from '@windlass/rollout/history'
 import type { BackedUpRelease } from '@windlass/rollout/restore-volumes'
 import { isStandby, moves } from '@windlass/stack/failover'
-import { parseStack, type Stack } from '@windlass/stack/stack'
+import type { Stack } from '@windlass/stack/stack'
 import type { Volumes } from '@windlass/target/target'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
 import { withImages } from '../images/with-images.ts'
@@ -45,7 +45,7 @@ export async function openBackups(
   const signal = context.interruption.drain
   const running = expectedRelease(await readRecentReleases({ records, signal }))
   const described = running?.description
-    ? parseStack(running.description)
+    ? running.description
     : (
         await loadWanted({ file, env }, context).catch((error: unknown) => {
           throw isCodedError(error, 'WINDLASS_NO_RELEASE') ? notWatched(command) : error

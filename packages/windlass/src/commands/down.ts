@@ -5,7 +5,7 @@ import { readKnownContracts, writeKnownContracts } from '@windlass/rollout/known
 import { readStopRecord } from '@windlass/rollout/stop-record'
 import { defaultEnvironment } from '@windlass/stack/description'
 import { endangeredBackups } from '@windlass/stack/loss-warnings'
-import { type Stack, stackSchema } from '@windlass/stack/stack'
+import type { Stack } from '@windlass/stack/stack'
 import type { ObservedResource } from '@windlass/target/observation'
 import type { RecordStore } from '@windlass/target/record-store'
 import { replacedDataNotes } from '../backups/replaced-data-notes.ts'
@@ -105,7 +105,7 @@ async function stopNotes(
 /** Names the backups that a user may count on, but that do not survive the deletion of the data. */
 async function warnOfLostBackups({ records }: OpenedTarget, context: CommandContext): Promise<void> {
   const { releases } = await readHistory({ records, signal: context.interruption.drain })
-  const stack = stackSchema.safeParse(latestRelease(releases)?.description).data
+  const stack = latestRelease(releases)?.description
   if (stack) sayWarningLines(endangeredBackups(stack), context)
 }
 
@@ -116,7 +116,7 @@ const rolledBackCompose =
 async function warnOfRolledBackFiles({ records }: OpenedTarget, context: CommandContext): Promise<void> {
   const { releases } = await readHistory({ records, signal: context.interruption.drain })
   const release = expectedRelease(releases)
-  const stack = stackSchema.safeParse(release?.description).data
+  const stack = release?.description
   const isRolledBack = release?.intent.kind === 'rollback' || releases.at(-1)?.status === 'rolled-back'
   const hasCompose = Object.values(stack?.components ?? {}).some(({ kind }) => kind === 'compose')
   if (isRolledBack && hasCompose) sayWarningLines([rolledBackCompose], context)

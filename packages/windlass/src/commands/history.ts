@@ -1,6 +1,5 @@
 import { type Action, readAction, readActions } from '@windlass/rollout/action-history'
 import { outputsInUse, readDeployProgress } from '@windlass/rollout/deploy-progress'
-import { failedChecksOf, withFailedChecks } from '@windlass/rollout/failed-checks'
 import {
   type DamagedRecord,
   intentText,
@@ -14,12 +13,11 @@ import {
 } from '@windlass/rollout/history'
 import { readJobRuns } from '@windlass/rollout/job-runs'
 import { measurementLines } from '@windlass/rollout/measurement'
+import { paragraphOf } from '@windlass/rollout/paragraph-of'
 import { readPublicOutputs } from '@windlass/rollout/public-outputs'
 import type { Release } from '@windlass/rollout/release'
-import { readReleaseDetails, wholeTimeMs } from '@windlass/rollout/release-details'
-import { withUnverified } from '@windlass/rollout/unverified'
 import type { Verdict } from '@windlass/rollout/verdict-schema'
-import { readVerdicts } from '@windlass/rollout/verdicts'
+import { verdictOf } from '@windlass/rollout/verdicts'
 import { type CommandContext, type CommandResult, done, type Execute } from '../command.ts'
 import { jobRunLine } from '../deploy/outputs/kept-outputs.ts'
 import { onEveryCluster } from '../failover/every-cluster.ts'
@@ -75,7 +73,6 @@ async function showAction(number: number, flags: RunningFlags, context: CommandC
   await using target = await openRunningTarget(flags, context, 'history')
   const { records } = target
   const signal = context.interruption.drain
-  const verdictOf = await readVerdicts({ records, signal })
   const found = await readAction({ records, signal }, number)
   const verdict = verdictOf(found.action)
   return done({ ...found, verdict }, [...actionLines(found.action), ...measurementLines(verdict?.testRequests)])
@@ -85,38 +82,24 @@ async function showRelease(number: number, flags: RunningFlags, context: Command
   await using target = await openRunningTarget(flags, context, 'history')
   const { records } = target
   const signal = context.interruption.drain
-  const verdictOf = await readVerdicts({ records, signal })
-  const detailsOf = await readReleaseDetails({ records, signal })
   const found = await readRelease({ records, signal, number })
   const { releases } = await readHistory({ records, signal })
   const listed = releases.find((release) => release.number === number) ?? found.release
   const status = shownStatus(listed, releases)
   const { changes = [] } = releaseSummary(found.release, releases)
-  const details = detailsOf(found.release)
-  const data = {
-    ...found,
-    release: { ...found.release, ...details, status, changes },
-    verdict: verdictOf(found.release),
-  }
-  // Later commands update the open checks only in the verdict.
-  const paragraph = withUnverified(found.release.paragraph, data.verdict?.unverified ?? [])
-  const shown = withFailedChecks({ ...found.release, paragraph }, failedChecksOf(found.release))
-  const notes = [...commitLines(details), ...changes, ...measurementLines(data.verdict?.testRequests)]
-  return done(data, releaseLines(shown, status, notes))
+  const { details = {} } = found.release
+  const verdict = verdictOf(found.release)
+  const release = { ...found.release, ...details, status, changes, paragraph: paragraphOf(found.release) }
+  const notes = [...commitLines(details), ...changes, ...measurementLines(verdict?.testRequests)]
+  return done({ ...found, release, verdict }, releaseLines(found.release, status, notes))
 }
 
 async function listHistory(flags: RunningFlags, context: CommandContext): Promise<CommandResult<ListedHistory>> {
   await using target = await openRunningTarget(flags, context, 'history')
   const { records } = target
   const signal = context.interruption.drain
-  const verdictOf = await readVerdicts({ records, signal })
-  const detailsOf = await readReleaseDetails({ records, signal })
   const { releases, damaged } = await readHistory({ records, signal })
-  const rows = releases.map((release) => {
-    const verdict = verdictOf(release)
-    const details = detailsOf(release)
-    return { ...releaseSummary(release, releases, verdict), ...details, tookMs: wholeTimeMs(release, details), verdict }
-  })
+  const rows = releases.map((release) => ({ ...releaseSummary(release, releases), verdict: verdictOf(release) }))
   const actions = (await readActions({ records, signal })).map(({ operations: _, ...summary }) => ({
     ...summary,
     verdict: verdictOf(summary),
@@ -146,7 +129,9 @@ async function listHistory(flags: RunningFlags, context: CommandContext): Promis
   )
 }
 
-function actionLines({ number, status, what, by, createdAtMs, paragraph, operations }: Action): readonly string[] {
+function actionLines(action: Action): readonly string[] {
+  const { number, status, what, by, createdAtMs, operations } = action
+  const paragraph = paragraphOf(action)
   return [
     `action ${number}: ${status}`,
     `created ${new Date(createdAtMs).toISOString()} by ${by}: ${what}`,
@@ -161,7 +146,8 @@ function damagedLines(damaged: readonly DamagedRecord[]): readonly string[] {
 }
 
 function releaseLines(release: Release, status: string, changes: readonly string[]): readonly string[] {
-  const { number, by, createdAtMs, paragraph, operations } = release
+  const { number, by, createdAtMs, operations } = release
+  const paragraph = paragraphOf(release)
   return [
     `release ${number}: ${status}`,
     `created ${new Date(createdAtMs).toISOString()} by ${by}: ${intentText(release)}`,

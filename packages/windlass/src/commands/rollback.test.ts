@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { renderStack } from '@windlass/render/render-stack'
 import { writeRelease } from '@windlass/rollout/history'
 import type { Release } from '@windlass/rollout/release'
-import { parseStack } from '@windlass/stack/stack'
+import { stackSchema } from '@windlass/stack/stack'
 import { expect, onTestFinished, test } from 'vitest'
 import { recordedTerminal } from '../../testing/recorded-terminal.ts'
 import type { CommandContext } from '../command.ts'
@@ -24,7 +24,7 @@ async function silentChain(): Promise<CommandContext> {
   }
   await using target = openLocal(context)
   for (const [index, upgrades] of [[], [{ height: 50, blockRewardWei: '1' }]].entries()) {
-    const description = parseStack({
+    const description = stackSchema.parse({
       ...{ name: 'local', environment: 'local', target: 'local', preflight: {} },
       components: { node: { kind: 'chain', image: 'builtin:chain', consensus: { upgrades } } },
     })

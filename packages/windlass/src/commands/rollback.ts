@@ -34,7 +34,7 @@ import {
 } from '@windlass/rollout/rollback-destination'
 import { runRelease } from '@windlass/rollout/run-release'
 import { currentNameOf } from '@windlass/stack/former-name'
-import { stackSchema } from '@windlass/stack/stack'
+import type { Stack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
 import { confirmRisk } from '../deploy/confirm-risk.ts'
 import { deployResult } from '../deploy/deploy-result.ts'
@@ -163,7 +163,7 @@ async function chooseDestination(
   const { records } = target
   const signal = context.interruption.drain
   const known = await readRollbackChoice(flags, target, signal)
-  const { releases, damaged, verdictOf } = known
+  const { releases, damaged } = known
   const requested = flags.release ?? (flags.restore ? await releaseToRepair(releases, records, signal) : undefined)
   const choice = { ...known, number: requested }
   const release = rollbackDestination(choice)
@@ -190,12 +190,12 @@ async function chooseDestination(
     : undefined
   const wanted = {
     ...state,
-    fileDescription: await loadCurrentFile(flags.file, stackSchema.safeParse(description).data, context),
+    fileDescription: await loadCurrentFile(flags.file, description, context),
     warnings: [
       ...(state.warnings ?? []),
       ...brokenReleaseWarnings(choice, release),
       ...(breaking ? [breakingMigrationText(number, breaking)] : []),
-      ...(only ? [] : doubtfulReleaseWarnings(releases, release, verdictOf)),
+      ...(only ? [] : doubtfulReleaseWarnings(releases, release)),
       ...damaged.map(({ error }) => error.message),
       ...(flags.dryRun && !flags.restore && !only
         ? backups.map((one) => `${newerDataNote(one)} --restore returns to that backup.`)
@@ -298,11 +298,10 @@ async function resultOfPrograms(rollback: Rollback, result: DeployResult): Promi
 }
 
 async function addressesOf(
-  description: unknown,
+  stack: Stack | undefined,
   target: OpenedTarget,
   context: CommandContext,
 ): Promise<readonly string[]> {
-  const stack = stackSchema.safeParse(description).data
   if (stack === undefined) return []
   if (stack.target !== 'local') return routeLines(stack)
   // The rollback has succeeded, so a first Ctrl-C must not hide its result.

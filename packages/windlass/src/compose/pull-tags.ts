@@ -4,7 +4,7 @@ import { latestRelease, readIntactReleases } from '@windlass/rollout/history'
 import { deniesMigration, migratorsOf } from '@windlass/rollout/may-migrate'
 import type { Release } from '@windlass/rollout/release'
 import { mayHoldKey } from '@windlass/rollout/unnamed-starts'
-import { componentsAsStored } from '@windlass/stack/stored-stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import type { Claim, Holder } from '@windlass/target/claim'
 import { holdersOf } from '@windlass/target/holders-of'
 import { processSetSchema } from '@windlass/target/process-set'
@@ -86,7 +86,7 @@ function tagUsersOf(release: Release, target: OpenedTarget): readonly TagUser[] 
   return holdersOf(release).flatMap((holder) => {
     const { container } = sets.get(holder.resource) ?? {}
     const { compose, name } = replicas.find((replica) => replica.compose?.service === holder.name) ?? {}
-    const image: string | undefined = compose?.image ?? componentsAsStored(release.description)[holder.component]?.image
+    const image: string | undefined = compose?.image ?? componentsIn(release.description)[holder.component]?.image
     if (container === undefined || container.build !== undefined || compose?.pull === 'never') return []
     if (image === undefined || image.includes('@') || built.includes(image)) return []
     const hasImageVolume = name !== undefined && Boolean(target.serverFacts?.().anonymousMounts(name).length)

@@ -1,11 +1,11 @@
 import { renderStack } from '@windlass/render/render-stack'
-import { parseStack } from '@windlass/stack/stack'
+import { stackSchema } from '@windlass/stack/stack'
 import { electsMasterAnnotation, followsPasswordAnnotation } from '@windlass/target/pod-traits'
 import { expect, test } from 'vitest'
 import { outdatedWorkloads } from './outdated-workloads.ts'
 
 const copies = { to: 's3:https://s3.example.com/copies', password: { from: 'env', variable: 'PASSWORD' } }
-const stack = parseStack({
+const stack = stackSchema.parse({
   name: 'shop',
   environment: 'test',
   cluster: 'eu',

@@ -1,5 +1,5 @@
-import { storedStack } from '@windlass/stack/stored-stack'
-import type { DescribedRelease } from '@windlass/target/holders-of'
+import type { DescribedRelease } from '@windlass/rollout/release'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import { electsMasterAnnotation, followsPasswordAnnotation } from '@windlass/target/pod-traits'
 import { objectBody } from '@windlass/target/resource-body'
 import { isInGroup } from '@windlass/target/resource-id'
@@ -12,7 +12,7 @@ const earlierImage = /\/windlass-(node|detector|traffic|watcher):0\.[1-6]\.\d+-[
  * version rendered a workload, so the pods themselves must show it.
  */
 export function outdatedWorkloads({ description, rendered }: DescribedRelease): readonly string[] {
-  const { components } = storedStack(description)
+  const components = componentsIn(description)
   const outdated = rendered.resources.filter(({ id, component, body }) => {
     const own = components[component]
     const template = isInGroup(id, 'apps') ? objectBody(body).spec?.template : undefined

@@ -2,13 +2,13 @@ import type { ClusterQuestions } from '@windlass/cluster/open-cluster'
 import { CodedError } from '@windlass/errors/coded-error'
 import { controllerPodsOf } from '@windlass/stack/controller-pods'
 import type { Problem } from '@windlass/stack/problem'
-import { type Stack, stackSchema } from '@windlass/stack/stack'
+import type { Stack } from '@windlass/stack/stack'
 import type { Rendered } from '@windlass/target/resource'
 
 interface ControlledRelease {
   readonly stack: Stack
   readonly rendered: Pick<Rendered, 'resources'>
-  readonly running?: { readonly description: unknown } | undefined
+  readonly running?: { readonly description?: Stack | undefined } | undefined
 }
 
 /**
@@ -35,7 +35,7 @@ export async function checkControllerPods(
       message: `no pod in the namespace ${pods.namespace} has the labels ${JSON.stringify(pods.labels)}, so the network policies would keep the ingress controller out`,
       hint: 'Set `namespace` and `labels` as `kubectl get pods --all-namespaces --show-labels` shows them, or `addresses` for a controller outside the cluster.',
     }
-    const before = stackSchema.safeParse(running?.description).data?.components[name]
+    const before = running?.description?.components[name]
     if (before?.kind === 'ingress' && (await cluster.hasPods(controllerPodsOf(before), signal)))
       throw new CodedError('STACK_INVALID', `${problem.path}: ${problem.message}.`, { hint: problem.hint })
     warnings.push({ ...problem, severity: 'warning' })

@@ -3,7 +3,7 @@ import { readHistory } from '@windlass/rollout/history'
 import { runsJob } from '@windlass/rollout/job-runs'
 import { migratorsOf } from '@windlass/rollout/may-migrate'
 import type { Precaution, PrecautionFacts } from '@windlass/rollout/release-context'
-import { type Commit, commitText, readReleaseDetails } from '@windlass/rollout/release-details'
+import { type Commit, commitText } from '@windlass/rollout/release-details'
 import type { CommandContext } from '../command.ts'
 import { type CommitRelation, relationOfCommit } from '../load/git-commit.ts'
 import type { Running } from '../load/running-release.ts'
@@ -18,12 +18,11 @@ export interface CheckoutStanding {
 /** Compares the checkout around a file with the running release. Returns `undefined` if either has no commit. */
 export async function checkoutStanding(
   file: string | undefined,
-  { target, release }: Running,
+  { release }: Running,
   context: CommandContext,
 ): Promise<CheckoutStanding | undefined> {
   if (file === undefined || release === undefined) return undefined
-  const detailsOf = await readReleaseDetails({ records: target.records, signal: context.interruption.drain })
-  const running = detailsOf(release).commit
+  const running = release.details?.commit
   if (running === undefined) return undefined
   const relation = await relationOfCommit(running.hash, file, context)
   return relation && { running, relation }
@@ -69,8 +68,7 @@ async function undoesRelease(facts: PrecautionFacts, commit: Commit | undefined)
   if (running === undefined) return false
   const stored = { records: changeContext.target.records, signal: changeContext.signal }
   const { releases } = await readHistory({ ...stored, known: facts.releases })
-  const detailsOf = await readReleaseDetails(stored)
-  const firstWith = (hash: string | undefined) => releases.findIndex((one) => detailsOf(one).commit?.hash === hash)
-  const [own, ofRunning] = [firstWith(commit?.hash), firstWith(detailsOf(running).commit?.hash)]
+  const firstWith = (hash: string | undefined) => releases.findIndex((one) => one.details?.commit?.hash === hash)
+  const [own, ofRunning] = [firstWith(commit?.hash), firstWith(running.details?.commit?.hash)]
   return own >= 0 && own < ofRunning
 }

@@ -2,7 +2,7 @@ import { latestRelease, readUsableReleases } from '@windlass/rollout/history'
 import { imageTooOldFor } from '@windlass/stack/client-versions'
 import { valueAt } from '@windlass/stack/path'
 import { withRunningDefaults } from '@windlass/stack/running-defaults'
-import { parseStack, type Stack } from '@windlass/stack/stack'
+import type { Stack } from '@windlass/stack/stack'
 import type { Rendered } from '@windlass/target/resource'
 import { isInGroup, isProcessSet } from '@windlass/target/resource-id'
 import type { StoredRecords } from '@windlass/target/stored-record'
@@ -22,8 +22,7 @@ export async function keepClientDefaults(
 ): Promise<Stack> {
   if (stack.unwritten === undefined) return stack
   const { releases } = await readUsableReleases({ records: target.records, signal: context.interruption.drain })
-  const description = latestRelease(releases)?.description
-  const deployed = description ? parseStack(description) : undefined
+  const deployed = latestRelease(releases)?.description
   const kept = withRunningDefaults(stack, deployed, Date.now())
   const warn = (message: string) => sayWarningLines([message], context)
   for (const [name, chain] of Object.entries(stack.target === 'local' ? {} : kept.components)) {

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { writeRelease } from '@windlass/rollout/history'
 import { releaseFormat } from '@windlass/rollout/release'
-import { parseStack } from '@windlass/stack/stack'
+import { stackSchema } from '@windlass/stack/stack'
 import { expect, test } from 'vitest'
 import { recordedTerminal } from '../../testing/recorded-terminal.ts'
 import type { CommandContext } from '../command.ts'
@@ -15,7 +15,7 @@ const { signal } = new AbortController()
 const place = { target: { kubernetes: { context: 'main', namespace: 'shop' } } }
 const componentsWith = (image: string) => ({ watcher: { kind: 'watcher', image } })
 const stackWith = (image: string) =>
-  parseStack({ name: 'shop', environment: 'test', ...place, preflight: {}, components: componentsWith(image) })
+  stackSchema.parse({ name: 'shop', environment: 'test', ...place, preflight: {}, components: componentsWith(image) })
 
 /** Plans a deploy in a cluster whose watcher runs `watcher:1` and states `format`, and returns the watcher's image. */
 async function plannedImage(given: { format?: number; deployed: string; inFile?: string }) {

@@ -4,7 +4,7 @@ import { watcherIn } from '@windlass/rollout/release'
 import { readsNewReleases } from '@windlass/rollout/watcher-findings'
 import { withImagesAt } from '@windlass/stack/references'
 import type { Stack } from '@windlass/stack/stack'
-import { storedStack } from '@windlass/stack/stored-stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import { withImages } from '../images/with-images.ts'
 import { loadCurrentFile } from '../load/wanted-stack.ts'
 import { procedureOf } from '../operate/procedure.ts'
@@ -26,7 +26,7 @@ export async function withCurrentWatcher(options: DeployOptions): Promise<Deploy
   const procedure = { ...procedureOf(command, target, context, reporter), observe: undefined, hold }
   if (name === undefined || (await readsNewReleases(procedure, name)) !== false) return options
 
-  const former = storedStack(running).components[name]?.image
+  const former = componentsIn(running)[name]?.image
   const image = imageOf(stack, wanted) === former ? await imageInFile(options, wanted) : imageOf(stack, wanted)
   if (image === undefined || image === former)
     throw outdatedWatcher(

@@ -2,10 +2,10 @@ import { runbookCommand } from '@windlass/rollout/advice'
 import { aftermathLines } from '@windlass/rollout/aftermath-lines'
 import { adoptionInWords, describePlan, type PlanDescription } from '@windlass/rollout/describe-plan'
 import { shortenedChange, withoutDigests } from '@windlass/rollout/field-difference'
+import { paragraphOf } from '@windlass/rollout/paragraph-of'
 import type { FieldChange } from '@windlass/rollout/plan'
 import { type Plan, skippedJobs } from '@windlass/rollout/plan'
 import type { DeployResult } from '@windlass/rollout/release-context'
-import { withUnverified } from '@windlass/rollout/unverified'
 import { isOfCompose } from '@windlass/target/object-traits'
 import { type CommandResult, type ExitCode, exitCode } from '../command.ts'
 import { failureLines, servingLine, successLines } from '../reporters/outcome-lines.ts'
@@ -74,10 +74,8 @@ function releaseData(result: DeployResult): object {
   if (result.state === 'planned') return {}
   const { number, status, intent, runbook, evidence, failure, createdAtMs, finishedAtMs } = result.release
   const { remarks, verdict } = result
-  const summary = remarks?.length
-    ? [...remarks, ...verdict.stays.map(({ what }) => what)].join('\n')
-    : result.release.paragraph
-  const paragraph = withUnverified(summary, verdict.unverified)
+  const told = remarks?.length ? [...remarks, ...verdict.stays.map(({ what }) => what)].join('\n') : undefined
+  const paragraph = paragraphOf(told ? { number, status, paragraph: told } : result.release, verdict)
   return { release: { number, status, intent, paragraph, runbook, evidence, failure, createdAtMs, finishedAtMs } }
 }
 

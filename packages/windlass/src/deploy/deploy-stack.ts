@@ -5,7 +5,6 @@ import type { DeployResult } from '@windlass/rollout/release-context'
 import type { RolloutEvent } from '@windlass/rollout/rollout-event'
 import { runRelease } from '@windlass/rollout/run-release'
 import type { Stack } from '@windlass/stack/stack'
-import { storedStack } from '@windlass/stack/stored-stack'
 import { confirmTakeover } from '../compose/compose-takeover.ts'
 import { commandWords } from '../load/command-words.ts'
 import { commitAround } from '../load/git-commit.ts'
@@ -59,7 +58,7 @@ export async function deployStack(options: DeployOptions): Promise<DeployResult>
       confirmRepeatedMigrations(asking.yes, context),
     ],
     command: options.repeatedBy,
-    continues: stack.target === 'local' ? ({ description }) => storedStack(description).name === stack.name : undefined,
+    continues: stack.target === 'local' ? ({ description }) => description?.name === stack.name : undefined,
     resumes: (command === 'up' || target.takeover?.() !== undefined) && flags.component === undefined,
     until: flags.wait === false && !flags.dryRun ? 'applied' : 'verified',
     keepsOutputs: flags.keepOutputs,

@@ -1,6 +1,6 @@
+import type { DescribedRelease } from '@windlass/rollout/release'
 import type { WantedRelease } from '@windlass/rollout/release-context'
 import { digestOf } from '@windlass/target/canonical-json'
-import type { DescribedRelease } from '@windlass/target/holders-of'
 import { type Resource, storedValuesAnnotation } from '@windlass/target/resource'
 import { objectBody } from '@windlass/target/resource-body'
 import { adoptedSecrets, nameOf, type PresentSecrets, type RenamedStore, withStores } from './kept-secrets.ts'

@@ -1,3 +1,4 @@
+import { type Stack, stackSchema } from '@windlass/stack/stack'
 import { digestOf } from '@windlass/target/canonical-json'
 import { type Resource, storedValuesAnnotation } from '@windlass/target/resource'
 import { expect, test } from 'vitest'
@@ -7,6 +8,11 @@ import { withPresentSecrets } from './kept-secrets.ts'
 function resourceOf(kind: string, name: string, fields: { annotations?: object; spec?: object }): Resource {
   const body = { kind, metadata: { name, annotations: fields.annotations ?? {} }, spec: fields.spec ?? {} }
   return { id: `v1/${kind}/${name}`, component: 'app', phase: 'core', needs: [], body, digest: digestOf([body]) }
+}
+
+function chartOf(resources: readonly Resource[]): Stack {
+  const shop = { kind: 'chart', chart: './shop', objects: resources.map(({ body }) => body) }
+  return stackSchema.parse({ name: 'shop', environment: 'test', target: 'local', preflight: {}, components: { shop } })
 }
 
 function keep(resources: Resource[], applied: Resource[], stores: Record<string, object> = {}) {
@@ -21,7 +27,7 @@ function keep(resources: Resource[], applied: Resource[], stores: Record<string,
       return 'merged'
     },
   }
-  const release = { rendered: { resources, workloads: [] }, description: resources.map(({ body }) => body) }
+  const release = { rendered: { resources, workloads: [] }, description: chartOf(resources) }
   return withPresentSecrets(release, { applied, storedValues, signal: new AbortController().signal })
 }
 
@@ -33,7 +39,7 @@ test('an adopted Secret keeps its present values, and gets removed keys back', a
   expect(stores).toMatchObject({ merged: { password: 'new', removed: 'x' } })
   const { body } = adopted('merged')
   expect(rendered.resources).toMatchObject([{ body, digest: digestOf(body) }])
-  expect(description).toEqual([body])
+  expect(description?.components).toMatchObject({ shop: { objects: [body] } })
 })
 
 test('the undo of a rollback gets the running Secret with the value that kubectl has set, under its digest', async () => {
@@ -47,7 +53,7 @@ test('the undo of a rollback gets the running Secret with the value that kubectl
       return 'merged'
     },
   }
-  const release = { rendered: { resources: [running], workloads: [] }, description: {} }
+  const release = { rendered: { resources: [running], workloads: [] }, description: undefined }
   const kept = await keptInUndo(release, { applied: [], storedValues, signal: new AbortController().signal })
   expect(kept).toMatchObject([{ body: adopted('merged').body, digest: running.digest }])
   expect(stored).toEqual([{ password: 'rotated', user: 'app' }])

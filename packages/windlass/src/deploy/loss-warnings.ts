@@ -2,14 +2,14 @@ import { isDeepStrictEqual } from 'node:util'
 import { changedGenesisFiles } from '@windlass/rollout/genesis-rule'
 import { latestRelease } from '@windlass/rollout/history'
 import { lateMigrationsOf } from '@windlass/rollout/may-migrate'
+import type { DescribedRelease } from '@windlass/rollout/release'
 import type { Precaution } from '@windlass/rollout/release-context'
 import { type CheckedWorkload, checkedWorkloads } from '@windlass/stack/checked-workloads'
 import type { Component } from '@windlass/stack/component'
 import { backupWarnings } from '@windlass/stack/loss-warnings'
-import { type Stack, stackSchema } from '@windlass/stack/stack'
+import type { Stack } from '@windlass/stack/stack'
 import { replacedSecrets } from '@windlass/target/data-warnings'
 import { uncheckedVotes, unguardedVotes } from '@windlass/target/guard-warnings'
-import type { DescribedRelease } from '@windlass/target/holders-of'
 import { givenNameOf, selectorOfAdoptedService, serviceSelects } from '@windlass/target/object-traits'
 import type { Rendered, Resource } from '@windlass/target/resource'
 import { objectBody } from '@windlass/target/resource-body'
@@ -33,7 +33,7 @@ export function chartsWithSameValues({ components }: Stack, earlier: Stack | und
 /** Warns, in a plan and before a release begins, of what it may lose for good. */
 export function lossWarnings(stack: Stack, warn: (text: string) => void): Precaution {
   return ({ plan, releases, current, rendered, observation, isDryRun, say }) => {
-    const latest = stackSchema.safeParse(latestRelease(releases)?.description).data
+    const latest = latestRelease(releases)?.description
     const running = current?.rendered.resources ?? []
     const known = latest ? backupWarnings(latest) : []
     const removed = running.filter(({ id }) =>

@@ -2,7 +2,7 @@ import { renderStack } from '@windlass/render/render-stack'
 import { planRelease } from '@windlass/rollout/plan-release'
 import { loadStack } from '@windlass/stack/load-stack'
 import { invalidStack } from '@windlass/stack/problem'
-import { parseStack, type Stack } from '@windlass/stack/stack'
+import { type Stack, stackSchema } from '@windlass/stack/stack'
 import { probeLimitsOf } from '@windlass/target/pod-traits'
 import type { Rendered } from '@windlass/target/resource'
 import { describe, expect, test } from 'vitest'
@@ -73,7 +73,7 @@ test.each([true, undefined])(
   'Kubernetes allows a service a week for its start only with `migrates`, here %s',
   async (migrates) => {
     const web = { kind: 'service', image: 'shop:1', ports: { http: 8080 }, migrates }
-    const stack = parseStack({
+    const stack = stackSchema.parse({
       name: 'shop',
       environment: 'test',
       target: targets.cluster,

@@ -112,6 +112,6 @@ function mayRotate(settings: unknown): boolean {
   return rotatingSources(settings).length > 0
 }
 
-function componentsOf(description: unknown): Components {
-  return Object(description).components ?? {}
+function componentsOf(description: Stack | undefined): Components {
+  return description?.components ?? {}
 }

@@ -74,7 +74,7 @@ export async function prepareRelease(options: DeployOptions): Promise<PreparedRe
   const unused = isLocal && isWholeFile ? await unusedVariables(stack, context, stored) : undefined
   const whole = { description: stack, rendered: withRunningSecrets(prepared, running?.rendered) }
   const names = [...new Set([...(options.only ?? []), ...(changing ?? [])])]
-  const isPartial = present !== undefined && present.description !== null
+  const isPartial = present?.description !== undefined
   return {
     stack,
     prepared: isPartial

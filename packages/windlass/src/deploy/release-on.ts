@@ -10,7 +10,7 @@ import type {
 } from '@windlass/rollout/release-context'
 import { releaseIntent } from '@windlass/rollout/release-intent'
 import { heldPodsOf } from '@windlass/rollout/unused-changes'
-import { parseStack, stackSchema } from '@windlass/stack/stack'
+import type { Stack } from '@windlass/stack/stack'
 import type { CommandContext } from '../command.ts'
 import { sayWarningLines } from '../reporters/warning-lines.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
@@ -38,7 +38,7 @@ export async function releaseOn(
 ): Promise<(options: ReleaseOptions) => ReleaseIntent> {
   const { target, context, flags, say } = place
   const signal = context.interruption.drain
-  let runningDescription: unknown
+  let runningDescription: Stack | undefined
   const readRunning = async () => {
     const running = expectedRelease((await readUsableReleases({ records: target.records, signal })).releases)
     runningDescription = running?.description
@@ -52,7 +52,7 @@ export async function releaseOn(
     namespaceSettingsOf(runningDescription) !== namespaceSettingsOf(wanted.description)
   )
     warnings.push(...permitted.standingWarnings)
-  const stack = wanted.description === null ? undefined : parseStack(wanted.description)
+  const stack = wanted.description
   const inUndo = [...(wanted.keptInUndo ?? []), ...(await secretsKeptInUndo(wanted, target, signal))]
   const cancel: Precaution = ({ isDryRun }) => (isDryRun ? undefined : cancelUpgrade(place))
   const backsUp = stack !== undefined && flags.backup !== false
@@ -74,8 +74,8 @@ async function secretsKeptInUndo(wanted: WantedRelease, { storedValues, records 
 }
 
 /** Returns the settings from which the namespace, its rules and its priority classes are made, as text. */
-function namespaceSettingsOf(description: unknown): string {
-  const { tier, mesh, quota, rules, components = {} } = stackSchema.safeParse(description).data ?? {}
+function namespaceSettingsOf(description: Stack | undefined): string {
+  const { tier, mesh, quota, rules, components = {} } = description ?? {}
   const priorities = Object.values(components).flatMap((one) => ('pod' in one && one.pod.priority) || [])
   return JSON.stringify([tier, mesh, quota, rules, [...new Set(priorities)].toSorted()])
 }

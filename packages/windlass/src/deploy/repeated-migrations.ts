@@ -1,7 +1,7 @@
 import { runsJob } from '@windlass/rollout/job-runs'
+import type { DescribedRelease } from '@windlass/rollout/release'
 import type { Precaution } from '@windlass/rollout/release-context'
 import { undoneJobs } from '@windlass/rollout/restored-jobs'
-import type { DescribedRelease } from '@windlass/target/holders-of'
 import type { CommandContext } from '../command.ts'
 import { confirmRisk } from './confirm-risk.ts'
 

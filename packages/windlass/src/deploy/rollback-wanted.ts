@@ -1,5 +1,4 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
-import { mayFail } from '@windlass/errors/may-fail'
 import { componentNames } from '@windlass/rollout/component-state'
 import { readHistory } from '@windlass/rollout/history'
 import { presentRelease, readPresentRelease } from '@windlass/rollout/present-release'
@@ -7,9 +6,7 @@ import type { Release } from '@windlass/rollout/release'
 import type { WantedRelease } from '@windlass/rollout/release-context'
 import { type RollbackChoice, skippedReleases } from '@windlass/rollout/rollback-destination'
 import { type RollbackState, rollbackState } from '@windlass/rollout/rollback-state'
-import { unrecordedVerdict } from '@windlass/rollout/unrecorded-verdict'
-import { readVerdicts } from '@windlass/rollout/verdicts'
-import { parseStack } from '@windlass/stack/stack'
+import type { Stack } from '@windlass/stack/stack'
 import { refuseUnknownComponents, withComponents } from '@windlass/stack/with-components'
 import { refuseLaterFormats } from '@windlass/target/stored-record'
 import type { OpenedTarget } from '../target/opened-target.ts'
@@ -28,11 +25,10 @@ export async function readRollbackChoice(flags: ChoiceFlags, target: OpenedTarge
   const { component: only, keepSecrets: keepsSecrets, emergency: isEmergency } = flags
   const stored = { records: target.records, signal }
   const { releases, damaged } = await readHistory(stored)
-  const verdictOf = await readVerdicts(stored).catch(mayFail({ fallback: unrecordedVerdict }))
   refuseLaterFormats(target.records)
   // Only in a cluster can other tools scale a service or edit a Secret.
   const observation = target.storedValues || keepsSecrets ? await target.observe({ isQuick: true, signal }) : undefined
-  const choice = { releases, damaged, isEmergency, keepsSecrets, verdictOf, observation }
+  const choice = { releases, damaged, isEmergency, keepsSecrets, observation }
   if (only === undefined)
     return { ...choice, present: keepsSecrets && observation ? presentRelease(releases, observation) : undefined }
   const present = await readPresentRelease({ target, signal }, only)
@@ -40,7 +36,7 @@ export async function readRollbackChoice(flags: ChoiceFlags, target: OpenedTarge
     throw new CodedError('ROLLOUT_NO_DESTINATION', 'No known release runs, so there are no other components to keep.', {
       hint: 'Roll back without --component.',
     })
-  refuseUnknownComponents(only, parseStack(present.description), componentNames(...releases))
+  refuseUnknownComponents(only, present.description, componentNames(...releases))
   return { ...choice, only, present }
 }
 
@@ -70,9 +66,8 @@ export async function wantedByRollback(
   return { ...wanted, ...adopted, ...edited, warnings }
 }
 
-function isValid(description: unknown): boolean {
+function isValid(stack: Stack): boolean {
   try {
-    const stack = parseStack(description)
     withComponents({ stack, components: stack.components })
     return true
   } catch (error) {

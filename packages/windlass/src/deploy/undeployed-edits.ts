@@ -6,7 +6,8 @@ import { readPreparedUpgrade, withUpgrades } from '@windlass/rollout/prepared-up
 import type { Release } from '@windlass/rollout/release'
 import { outputNamesOf } from '@windlass/stack/job-outputs'
 import { withRunningDefaults } from '@windlass/stack/running-defaults'
-import { parseStack, type Stack } from '@windlass/stack/stack'
+import type { Stack } from '@windlass/stack/stack'
+import { knownStack } from '@windlass/stack/stored-stack'
 import { comparableDescription } from '@windlass/stack/without-folders'
 import { canonicalJson } from '@windlass/target/canonical-json'
 import type { CommandContext } from '../command.ts'
@@ -77,7 +78,7 @@ async function editedSources(
   if (file === undefined || file === '-') return []
   const { editedContexts, editedObjects, editedSecrets } = await import('./edited-sources.ts')
   const { stack: wanted } = await loadWanted({ file, env, isSourceOptional: true }, context)
-  const compared = { wanted, running: parseStack(release.description) }
+  const compared = { wanted, running: knownStack(release.description) }
   const drain = AbortSignal.any([context.interruption.drain, AbortSignal.timeout(sourcesMs)])
   const render = async (stack: Stack) => (await import('../load/read-sources.ts')).readSourcesAt(stack, target, drain)
   const renderWithSecrets = async () => {
@@ -99,7 +100,7 @@ async function editedStackFile(
   const file = flags.file ?? stackFileHere(context)
   if (file === undefined || file === '-') return []
   const path = resolve(context.directory, file)
-  const running = parseStack(release.description)
+  const running = knownStack(release.description)
   const stored = { records: target.records, signal: context.interruption.drain }
   // `set` and `scale` deploy no edits. An older file has some if it matches no release since the last deploy.
   const isSetSince = release.intent.kind === 'set' && !mayBeNewer(path, release)
@@ -117,7 +118,7 @@ async function editedStackFile(
     const differsFrom = ({ description }: Release) =>
       hasOtherSettings(
         comparableDescription(wanted),
-        comparableDescription(withUpgrades(parseStack(description), upgrades)),
+        comparableDescription(withUpgrades(knownStack(description), upgrades)),
       )
     const hasEdits = isNewer
       ? [base, ...later, release].every(differsFrom)
@@ -149,7 +150,7 @@ async function editedComposeFiles(
   target: OpenedTarget,
   context: CommandContext,
 ): Promise<readonly string[]> {
-  const running = parseStack(release.description)
+  const running = knownStack(release.description)
   const { stack, paths } = await readComposeProjects(withUnreadProjects(running, undefined), context, target.hide)
   const isSame = canonicalJson(stack.components) === canonicalJson(running.components)
   return isSame ? [] : paths.filter((path) => mayBeNewer(path, release))

@@ -1,6 +1,5 @@
 import { statSync } from 'node:fs'
 import { latestRelease, readIntactReleases } from '@windlass/rollout/history'
-import { readReleaseDetails } from '@windlass/rollout/release-details'
 import { secretsOf } from '@windlass/stack/references'
 import type { Stack } from '@windlass/stack/stack'
 import type { StoredRecords } from '@windlass/target/stored-record'
@@ -36,8 +35,7 @@ export async function unusedVariables(
   const releases = await readIntactReleases(stored)
   const last = latestRelease(releases)
   if (last === undefined || stats.mtimeMs <= last.createdAtMs) return { names, warnings: [] }
-  const detailsOf = await readReleaseDetails(stored)
-  const known = releases.flatMap((release) => detailsOf(release).unusedVariables ?? [])
+  const known = releases.flatMap((release) => release.details?.unusedVariables ?? [])
   const unused = names.filter((name) => !known.includes(name))
   // The edit may have been to one of these, so they are named after each.
   const fixed = given.filter(isFixed)

@@ -4,7 +4,7 @@ import type { Hold } from '@windlass/rollout/change-context'
 import { openFailover } from '@windlass/rollout/role-rule'
 import { type Roles, readRoles, writeRoles } from '@windlass/rollout/roles'
 import { withLock } from '@windlass/rollout/with-lock'
-import { parseStack, type Stack } from '@windlass/stack/stack'
+import type { Stack } from '@windlass/stack/stack'
 import { type CommandContext, usageError } from '../command.ts'
 import type { RunningFlags } from '../load/running-release.ts'
 import { clustersOf } from '../load/stack-file.ts'
@@ -87,7 +87,7 @@ export async function openStandbys({ file, env = '' }: RunningFlags, context: Co
 /** `stack` as it is while `active` is the active cluster. */
 export function withActive(stack: Stack, active: string): Stack {
   // The fields have their stored order, so that a deploy after a failover finds the same description.
-  return parseStack({ ...stack, failover: stack.failover && { ...stack.failover, active } })
+  return { ...stack, failover: stack.failover && { ...stack.failover, active } }
 }
 
 /**

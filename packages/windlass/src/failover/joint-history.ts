@@ -1,5 +1,6 @@
 import { partsOf } from '@windlass/rollout/component-state'
 import { type ReleaseSummary, readHistory, releaseSummary } from '@windlass/rollout/history'
+import { changesComponent } from '@windlass/rollout/operation-effect'
 import type { Release } from '@windlass/rollout/release'
 import { type CommandContext, usageError } from '../command.ts'
 import type { RunningFlags } from '../load/running-release.ts'
@@ -83,7 +84,7 @@ export async function rollbackClusters(
       release !== undefined ||
       component === undefined ||
       one.operations.some(
-        (operation) => operation.kind !== 'gate' && partsOf(one, component).includes(operation.component),
+        (operation) => changesComponent(operation) && partsOf(one, component).includes(operation.component),
       )
     return [name, releases.filter(counts).map((one) => releaseSummary(one, releases))] as const
   })

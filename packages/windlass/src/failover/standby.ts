@@ -9,7 +9,7 @@ import type { ActiveRelease } from '@windlass/rollout/plan-failover'
 import { clientsFirst } from '@windlass/stack/clients-first'
 import { moves } from '@windlass/stack/failover'
 import { imagesOf } from '@windlass/stack/references'
-import { parseStack, type Stack } from '@windlass/stack/stack'
+import type { Stack } from '@windlass/stack/stack'
 import type { Volumes } from '@windlass/target/target'
 import type { BackedUpComponent } from '@windlass/target/volumes'
 import { type CommandContext, usageError } from '../command.ts'
@@ -45,7 +45,7 @@ export interface Steps {
 export async function activeForm({ name, target }: Cluster, signal: AbortSignal): Promise<ActiveForm> {
   const { place, records, volumes } = target
   const running = expectedRelease(await readRecentReleases({ records, signal }))
-  const stack = running?.description ? withActive(parseStack(running.description), name) : undefined
+  const stack = running?.description ? withActive(running.description, name) : undefined
   if (place === undefined || volumes === undefined || stack?.failover === undefined)
     throw usageError(
       `${name} has no release with \`failover\`.`,

@@ -4,7 +4,7 @@ import { buildAndPush, findBuilder } from '@windlass/local/image-builder'
 import { latestRelease, readUsableReleases } from '@windlass/rollout/history'
 import { withImagesAt } from '@windlass/stack/references'
 import type { Builds, Registry } from '@windlass/stack/registry'
-import { parseStack, type Stack } from '@windlass/stack/stack'
+import type { Stack } from '@windlass/stack/stack'
 import type { RecordStore } from '@windlass/target/record-store'
 import type { CommandContext } from '../command.ts'
 import { imageReporter, type ReportedImage } from '../reporters/image-reporter.ts'
@@ -57,8 +57,7 @@ export async function provideImages(
     }),
     place.architectures(signal),
   ])
-  const description = latestRelease(releases)?.description
-  const former = description ? parseStack(description) : undefined
+  const former = latestRelease(releases)?.description
   const [read, find] = [sourceReader(builds, context), imageFinder(registry, context)]
   const isUpdated = (name: string) => update || (updatesWatcher && stack.components[name]?.kind === 'watcher')
   const planned = await Promise.all(

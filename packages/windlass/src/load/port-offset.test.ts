@@ -1,5 +1,5 @@
 import { loadStack } from '@windlass/stack/load-stack'
-import { parseStack, type Stack } from '@windlass/stack/stack'
+import { type Stack, stackSchema } from '@windlass/stack/stack'
 import type { Target } from '@windlass/target/target'
 import { expect, test } from 'vitest'
 import { withPortOffset } from './port-offset.ts'
@@ -51,7 +51,7 @@ test.each([
 ])('%s becomes %s', async (written, moved) => {
   const stack = await template('programs')
   const web = { ...stack.components['web'], env: { ADDRESS: written } }
-  const described = parseStack({ ...stack, components: { ...stack.components, web } })
+  const described = stackSchema.parse({ ...stack, components: { ...stack.components, web } })
   const { components } = await withPortOffset(described, movedBy100, signal)
   expect(components['web']).toMatchObject({ env: { ADDRESS: moved } })
 })

@@ -1,7 +1,6 @@
 import { latestRelease, readUsableReleases } from '@windlass/rollout/history'
 import { portsOf, withMovedPorts } from '@windlass/stack/moved-ports'
 import type { Stack } from '@windlass/stack/stack'
-import { storedStack } from '@windlass/stack/stored-stack'
 import { defineRecord } from '@windlass/target/stored-record'
 import type { Target } from '@windlass/target/target'
 import { z } from 'zod'
@@ -21,7 +20,7 @@ const highestPort = 65_535
 export async function withPortOffset(stack: Stack, { records }: Target, signal: AbortSignal): Promise<Stack> {
   const { value = 0, damage } = await record.inspect({ records, signal })
   const latest = damage && latestRelease((await readUsableReleases({ records, signal })).releases)
-  const offset = storedStack(latest?.description).portOffset ?? value
+  const offset = latest?.description?.portOffset ?? value
   return offset === 0 ? stack : withMovedPorts(stack, offset)
 }
 

@@ -12,7 +12,7 @@ import { parseKubernetesYaml } from '@windlass/stack/kubernetes-yaml'
 import { withFormerRules } from '@windlass/stack/namespace-rules'
 import { isRecord, recordAt } from '@windlass/stack/path'
 import { invalidStack } from '@windlass/stack/problem'
-import { parseStack, type Stack, stackSchema } from '@windlass/stack/stack'
+import type { Stack } from '@windlass/stack/stack'
 import { storedValuesAnnotation } from '@windlass/target/resource'
 import type { OpenedTarget } from '../target/opened-target.ts'
 import { readManifestFiles } from './manifest-files.ts'
@@ -21,9 +21,9 @@ import { chooseSetValues, isSetValuesSecret, type SetValueFlags, setValuesSecret
 
 interface SourceOptions {
   /** Description of the former release. */
-  readonly former?: unknown
+  readonly former?: Stack | undefined
   /** Description of the release whose values of `--set` are kept, if that is not the former one. */
-  readonly lastBegun?: unknown
+  readonly lastBegun?: Stack | undefined
   /** Asks the cluster for which charts are rendered, if there is one. */
   readonly capabilities?: ((signal: AbortSignal) => Promise<Capabilities>) | undefined
   /** The namespace in which the objects will run. Without it, the values of Secrets are left out for good. */
@@ -55,12 +55,11 @@ function isUnread(component: Component): component is ComponentOf<'manifests' | 
  */
 export async function readSources(described: Stack, options: SourceOptions): Promise<Stack> {
   const { signal } = options
-  const stored = stackSchema.safeParse(options.former).data
-  const stack = withFormerChartNames(withFormerRules(described, stored), stored)
+  const former = options.former ?? undefined
+  const stack = withFormerChartNames(withFormerRules(described, former), former)
   const unread = Object.values(stack.components).filter(isUnread)
   if (unread.length === 0) return stack
-  const former = options.former ? parseStack(options.former) : undefined
-  const begun = stackSchema.safeParse(options.lastBegun).data
+  const begun = options.lastBegun ?? undefined
   const capabilities = unread.some(({ kind }) => kind === 'chart') ? await options.capabilities?.(signal) : undefined
   const entries = Object.entries(stack.components).map(async ([name, component]): Promise<[string, Component]> => {
     if (!isUnread(component)) return [name, component]

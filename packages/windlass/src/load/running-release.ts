@@ -4,7 +4,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { mayFail } from '@windlass/errors/may-fail'
 import { expectedRelease, latestRelease, readRecentReleases } from '@windlass/rollout/history'
 import type { Release } from '@windlass/rollout/release'
-import { parseStack, type Stack } from '@windlass/stack/stack'
+import type { Stack } from '@windlass/stack/stack'
 import { type CommandContext, usageError } from '../command.ts'
 import { openLocalTarget, openTarget, sayTarget } from '../target/open-target.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
@@ -65,7 +65,6 @@ async function refuseOtherStack(
   await using target = await openLocalTarget(context)
   const owner = await readRecentReleases({ records: target.records, signal })
     .then((releases) => (deletesData ? latestRelease(releases) : expectedRelease(releases))?.description)
-    .then((description) => (description ? parseStack(description) : undefined))
     // The commands that repair or report a damaged history must still start.
     .catch(mayFail({ signal }))
   if (!owner) return

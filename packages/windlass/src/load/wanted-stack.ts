@@ -4,7 +4,7 @@ import { expectedRelease, latestRelease, readRecentReleases } from '@windlass/ro
 import { readPresentRelease } from '@windlass/rollout/present-release'
 import type { Omissions } from '@windlass/stack/load-stack'
 import { describeProblem, invalidStack, type Problem } from '@windlass/stack/problem'
-import { parseStack, type Stack } from '@windlass/stack/stack'
+import type { Stack } from '@windlass/stack/stack'
 import type { RecordStore } from '@windlass/target/record-store'
 import type { CommandContext } from '../command.ts'
 import { openLocalTarget } from '../target/open-target.ts'
@@ -108,11 +108,11 @@ function ignoredFileWarnings(context: CommandContext): readonly Problem[] {
  */
 export async function releasedStack(records: RecordStore, signal: AbortSignal, file?: string): Promise<Stack> {
   const release = latestRelease(await readRecentReleases({ records, signal }))
-  if (release?.description === null)
+  if (release?.description) return release.description
+  if (release)
     throw new CodedError('WINDLASS_NO_RELEASE', `The stack file of release ${release.number} is unknown.`, {
       hint: 'The release history was lost. Pass the stack file, as in `windlass deploy stack.yaml`.',
     })
-  if (release !== undefined) return parseStack(release.description)
   throw new CodedError('WINDLASS_NO_RELEASE', 'There is no release yet.', {
     hint:
       file === undefined
@@ -124,7 +124,7 @@ export async function releasedStack(records: RecordStore, signal: AbortSignal, f
 /** The stack of the running release; `undefined` if there is none. */
 export async function runningStack(records: RecordStore, signal: AbortSignal): Promise<Stack | undefined> {
   const release = expectedRelease(await readRecentReleases({ records, signal }))
-  return release?.description ? parseStack(release.description) : undefined
+  return release?.description
 }
 
 /** The stack as it runs, with what unfinished releases have applied. A change of the `named` components starts from it. */
@@ -132,8 +132,7 @@ export async function presentStack(
   access: Parameters<typeof readPresentRelease>[0],
   named: readonly string[],
 ): Promise<Stack | undefined> {
-  const description = (await readPresentRelease(access, named))?.description
-  return description ? parseStack(description) : undefined
+  return (await readPresentRelease(access, named))?.description
 }
 
 /** Prints the warnings about a description to stderr, except for standing limits. */

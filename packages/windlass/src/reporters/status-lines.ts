@@ -25,7 +25,7 @@ const shownFiles = 5
 /** Shows the state and the release, one row for each replica, and each problem with its next step. */
 export function statusLines(overview: Overview, words: CommandWords): readonly string[] {
   const { health, release, replicas, workloads = [], monitors = [], limits = [], rolledBack, deploy } = overview
-  const name = release && `${Object(release.description).name ?? 'The stack'} (${release.environment})`
+  const name = release && `${release.description?.name ?? 'The stack'} (${release.environment})`
   if (release && overview.isStopped && !deploy) {
     const start = startLine(words.windlass, words.kubectl !== undefined)
     return [`${name} is stopped: release ${release.number} ran last`, start]

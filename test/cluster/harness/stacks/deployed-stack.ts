@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { renderKubernetes } from '@windlass/render/kubernetes/render-kubernetes'
 import { loadStack } from '@windlass/stack/load-stack'
-import { parseStack } from '@windlass/stack/stack'
+import { stackSchema } from '@windlass/stack/stack'
 import { expect } from 'vitest'
 import { apiServer, complaints } from '../api-server.ts'
 import type { KubernetesObject } from '../kubernetes-object.ts'
@@ -46,6 +46,6 @@ async function renderInto({ file, namespace, host }: { file: string; namespace: 
     }
   }
   const target = { kubernetes: { context: 'test', namespace } }
-  const { resources } = renderKubernetes({ stack: parseStack({ ...loaded.stack, target, components }) })
+  const { resources } = renderKubernetes({ stack: stackSchema.parse({ ...loaded.stack, target, components }) })
   return resources.map(({ body }) => body as KubernetesObject)
 }

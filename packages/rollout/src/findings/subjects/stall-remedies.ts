@@ -6,7 +6,7 @@ import { hasOutsidePeer, whyNotJoined } from '@windlass/facts/outside-peers'
 import { powerOf } from '@windlass/facts/voting-power'
 import { consensusRulesSchema, rulesAt } from '@windlass/interfaces/consensus-rules'
 import { listed } from '@windlass/interfaces/wording'
-import { storedStack } from '@windlass/stack/stored-stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import { lastWorking } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
 import { commandOf } from '../../store/command.ts'
@@ -79,7 +79,7 @@ function difficultyRemedy({ component, facts, spec }: ObservedChain, releases: r
   const pace = newestDetails(facts)?.pace
   if (!rules || !pace || whyTooDifficult(facts) === undefined) return undefined
   const isMinable = ({ description }: Release) => {
-    const consensus = consensusRulesSchema.safeParse(storedStack(description).components[component]?.consensus).data
+    const consensus = consensusRulesSchema.safeParse(componentsIn(description)[component]?.consensus).data
     if (consensus === undefined) return false
     return slowdownUnder(rulesAt(consensus, height + 1), pace.hashesPerSecond) < stallingSlowdown
   }

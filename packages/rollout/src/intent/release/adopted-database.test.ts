@@ -1,11 +1,12 @@
 import { type ObservedReplica, withCondition } from '@windlass/target/observation'
 import { expect, test } from 'vitest'
 import { type Program, statefulSet } from '../../../testing/signing-stack.ts'
+import { stackOf } from '../../../testing/simulated-release.ts'
 import { simulate } from '../../../testing/simulation.ts'
 import { VoteAuditor } from '../../../testing/vote-auditor.ts'
 import { commandOf } from '../../store/command.ts'
 
-const description = { components: { api: { kind: 'chart' }, db: { kind: 'chart' } } }
+const description = stackOf({ api: { kind: 'chart' }, db: { kind: 'chart' } })
 
 function chart(image: string, db: Partial<Program> = {}) {
   const programs = [

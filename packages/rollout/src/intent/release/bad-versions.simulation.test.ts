@@ -1,7 +1,7 @@
 import { testSeed } from '@windlass/interfaces/testing/generated-inputs'
 import { expect, test } from 'vitest'
 import { flaws, SimulatedValidators, type Version } from '../../../testing/simulated-validators.ts'
-import { unverifiedIn } from '../../records/conversions/open-checks.ts'
+import { paragraphOf } from '../../records/paragraph-of.ts'
 
 const seeds = Number(process.env['SIMULATION_SEEDS'] ?? 200)
 const firstSeed = Number(process.env['SIMULATION_FIRST_SEED'] ?? (testSeed() - 1) * seeds + 1)
@@ -16,8 +16,8 @@ async function play(first: number, count: number, flaw?: Version['flaw']) {
     await validators.simulation.pause()
     const flawAfterMs = Math.floor(20_000 * validators.chance('flaw'))
     const result = await validators.deploy({ node: { ...common, image: 'new', flaw, flawAfterMs } })
-    const paragraph = 'release' in result ? result.release.paragraph : undefined
-    const isVerified = result.state === 'deployed' && unverifiedIn(paragraph).length === 0
+    const paragraph = 'release' in result ? paragraphOf(result.release) : undefined
+    const isVerified = result.state === 'deployed' && result.verdict.unverified.length === 0
     ends.push({ seed, state: result.state, isVerified, paragraph })
   }
   return ends

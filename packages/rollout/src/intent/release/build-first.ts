@@ -1,5 +1,4 @@
 import { CodedError } from '@windlass/errors/coded-error'
-import { stackSchema } from '@windlass/stack/stack'
 import type { Observation } from '@windlass/target/observation'
 import { isJobWorkload, type Rendered, type Resource } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
@@ -36,7 +35,7 @@ export const buildFirst: Precaution = async (facts) => {
   })
   if (plan.operations.length > 0)
     await builds.prune({ spared: async () => [...resources, ...(await rollbackTargets(facts))], report })
-  const stack = isBuilding ? stackSchema.safeParse(facts.description).data : undefined
+  const stack = isBuilding ? facts.description : undefined
   if (stack !== undefined) refuseMissingPrograms({ ...facts, target: changeContext.target, stack })
 }
 

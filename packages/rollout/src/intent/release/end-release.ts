@@ -1,15 +1,16 @@
-import { storedStack } from '@windlass/stack/stored-stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import { hasKindName } from '@windlass/target/resource-id'
 import type { Ending } from '../../change/intent.ts'
 import { warnUnstored } from '../../change/warn-unstored.ts'
 import { recordBaseline } from '../../findings/baseline.ts'
 import { sentence } from '../../findings/finding.ts'
 import type { AnyOperation } from '../../plan/action-operation.ts'
-import { withUnverified } from '../../plan/unverified.ts'
-import { failedChecksOf, withFailedChecks } from '../../records/failed-checks.ts'
+import { breakingMarkOf } from '../../records/breaking-migration.ts'
+import { failedChecksOf } from '../../records/failed-checks.ts'
 import { lastDeployed, writeRelease } from '../../records/history.ts'
+import { migrationRemarks } from '../../records/paragraph-of.ts'
 import type { Release } from '../../records/release.ts'
-import { migrationRemarks } from '../../records/released-sentences.ts'
+import { plainVerdict } from '../../records/verdicts.ts'
 import { type RunPlanOptions, runPlan } from '../../run/run-plan.ts'
 import { refusalsInWords } from '../../safety/check-plan.ts'
 import { rememberSigners } from '../../safety/read-situation.ts'
@@ -49,17 +50,17 @@ async function completed(
   const earlier = failedChecksOf(lastDeployed(run.releases)).map((check) =>
     isContinuation ? check : { ...check, isInherited: true },
   )
-  const ofMigration = migrationRemarks(run.facts.own)
-  const ended = (remark: string | undefined, later: readonly CheckResult[] = []): Release => {
-    const unverified = [...seen.unverified, ...unverifiedAmong(later)]
-    const paragraph = withUnverified([remark ?? [], ofMigration].flat().join('\n'), unverified)
-    return withFailedChecks({ ...run.release, status, paragraph }, failedChecksAfter(earlier, [...results, ...later]))
+  const ended = (paragraph: string | undefined, later: readonly CheckResult[] = []): Release => ({
+    ...run.release,
+    ...breakingMarkOf(run.facts.own),
+    status,
+    paragraph,
+    failedChecks: failedChecksAfter(earlier, [...results, ...later]),
+  })
+  if (removals.length > 0) {
+    const verdict = plainVerdict(status, seen.unverified)
+    await writeRelease({ ...locked, release: { ...ended(seen.paragraph), verdict, finishedAtMs: clock.nowMs() } })
   }
-  if (removals.length > 0)
-    await writeRelease({
-      ...locked,
-      release: { ...ended(seen.paragraph), finishedAtMs: clock.nowMs() },
-    })
   const last = { ...plan, warnings: [], operations: removals }
   const removing = { ...run, migrations: undefined, stage: 'release', plan: last } as const
   const remark = (await removeLast(removing)).paragraph ?? seen.paragraph
@@ -67,11 +68,11 @@ async function completed(
   const removed = status === 'deployed' ? removals : []
   const repeated = removed.some((one) => mayBeNeeded(one, run.release)) ? await checks?.afterDeletions() : undefined
   const later = repeated?.results ?? []
-  const entry = await finishRelease(run, ended(remark, later))
+  const entry = await finishRelease(run, ended(remark, later), [...seen.unverified, ...unverifiedAmong(later)])
   // The adoption is completed last, because the release must be able to restore adopted objects until its success is
   // recorded.
   const incomplete = status === 'deployed' ? await completeAdoption(target, entry, lost) : undefined
-  const remarks = [remark ?? [], ofMigration, incomplete ?? []].flat()
+  const remarks = [remark ?? [], migrationRemarks(entry), incomplete ?? []].flat()
   const decided = seen.decided ?? repeated?.decided
   const hasFailed = failuresAmong([...results, ...later]).length > 0
   const ofRollback = plan.intent.kind === 'rollback' ? await effectsOfLaterReleases(run, plan.intent.to) : undefined
@@ -119,17 +120,22 @@ async function partlyRefused(run: ReleaseRun): Promise<Ending<ReleaseEnd>> {
 }
 
 async function interrupted(run: ReleaseRun): Promise<Ending<ReleaseEnd>> {
-  const remarks = [...(await settleHolds(run)), ...migrationRemarks(run.facts.own)]
-  const paragraph = [`Release ${run.release.number} was interrupted by the user.`, ...remarks].join('\n')
-  const release = await finishRelease(run, { ...run.release, status: 'interrupted', paragraph })
-  const result = { state: 'interrupted', release, remarks } as const
+  const settled = await settleHolds(run)
+  const paragraph = [`Release ${run.release.number} was interrupted by the user.`, ...settled].join('\n')
+  const release = await finishRelease(run, {
+    ...run.release,
+    ...breakingMarkOf(run.facts.own),
+    status: 'interrupted',
+    paragraph,
+  })
+  const result = { state: 'interrupted', release, remarks: [...settled, ...migrationRemarks(release)] } as const
   return { result, entry: release, left: 'partial', stays: await backupsOfMigrations(run) }
 }
 
 /** Whether a remaining route may have needed a deleted resource: a whole component, or an object of a chart or of manifests. */
 function mayBeNeeded({ component, resource }: AnyOperation, { rendered, description }: Release): boolean {
   if (!rendered.resources.some((one) => one.component === component)) return true
-  const { kind } = storedStack(description).components[component] ?? {}
+  const { kind } = componentsIn(description)[component] ?? {}
   // Jobs and generated ConfigMaps get new names in many releases.
   return (kind === 'chart' || kind === 'manifests') && !hasKindName(resource, 'Job', 'ConfigMap')
 }

@@ -1,8 +1,8 @@
 import type { Ending } from '../../change/intent.ts'
 import { decide } from '../../decision/decide.ts'
 import { type Aftermath, failureParagraph } from '../../findings/paragraph.ts'
-import { withUnverified } from '../../plan/unverified.ts'
-import { migrationRemarks } from '../../records/released-sentences.ts'
+import { breakingMarkOf } from '../../records/breaking-migration.ts'
+import { migrationRemarks } from '../../records/paragraph-of.ts'
 import type { Verdict } from '../../records/verdict-schema.ts'
 import { deadlineMs, defaultDeadlines } from '../../run/deadlines.ts'
 import { describeMigration, lastLineOf } from '../../run/migrations.ts'
@@ -87,9 +87,11 @@ export async function recordFailure(run: FailedRelease, end: FailureEnd): Promis
     input,
     aftermath,
   })
-  const remarks = [summary, ...settled, ...skippedJobRemarks(end, stays), ...migrationRemarks(run.facts.own)]
-  const stored = withUnverified([...remarks, ...stays.map(({ what }) => what)].join('\n'), unverified)
-  const entry = await finishRelease(run, { ...end.release, status: end.status, paragraph: stored })
+  const told = [summary, ...settled, ...skippedJobRemarks(end, stays)]
+  const paragraph = [...told, ...stays.map(({ what }) => what)].join('\n')
+  const ended = { ...end.release, ...breakingMarkOf(run.facts.own), status: end.status, paragraph }
+  const entry = await finishRelease(run, ended, unverified)
+  const remarks = [...told, ...migrationRemarks(entry)]
   const rollback = { destination: release, current: run.current }
   const mayRetry = plan.intent.kind === 'rollback' && aftermath.kind !== 'migrating' && !run.signal.aborted
   const reruns = mayRetry ? await jobsToRerun(run, rollback, { ...run, failure }) : []

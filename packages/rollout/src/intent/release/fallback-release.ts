@@ -15,8 +15,8 @@ import {
   unfinishedReleases,
 } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
-import { recoveredParagraph } from '../../records/released-sentences.ts'
 import { rollbackTarget } from '../../records/rollback-destination.ts'
+import { verified } from '../../records/verdict-schema.ts'
 import { observedState, servingRevisions } from './observed-state.ts'
 import type { Fallback } from './release-context.ts'
 
@@ -115,7 +115,7 @@ export function runsWhole(
 
 /**
  * Describes the running state as a release of its own if the history does not, because records were lost or damaged;
- * else returns `undefined`. The `description` of that release is `null`, since its source is unknown. `warning` tells in
+ * else returns `undefined`. That release has no `description`, since its source is unknown. `warning` tells in
  * the plan why the history has no such release.
  */
 export async function recoverRelease(
@@ -138,13 +138,16 @@ export async function recoverRelease(
     status: 'deployed',
     intent: { kind: 'deploy' },
     environment,
-    description: null,
+    description: undefined,
     rendered: { resources: withPossibleNeeds(resources).map(({ trialOf: _, ...lasting }) => lasting), workloads },
     by: holder,
     createdAtMs: clock.nowMs(),
     finishedAtMs: clock.nowMs(),
     operations: [],
-    paragraph: recoveredParagraph,
+    paragraph:
+      'There was no record of the running release, so this one was created from the running state. A failed release is rolled back to it.',
+    // It has passed no check.
+    verdict: { ...verified, outcome: 'not-verified' },
   }
   return { release, warning: lossWarning(history) }
 }

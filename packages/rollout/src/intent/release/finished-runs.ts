@@ -1,7 +1,6 @@
 import { runsForVariable } from '@windlass/interfaces/process-environment'
-import { storedStack } from '@windlass/stack/stored-stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import { canonicalJson } from '@windlass/target/canonical-json'
-import type { DescribedRelease } from '@windlass/target/holders-of'
 import { jobVariableOf } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
 import { isJobWorkload, type Rendered, type Resource } from '@windlass/target/resource'
@@ -9,7 +8,7 @@ import { objectBody } from '@windlass/target/resource-body'
 import { isKind, nameInId, withoutContentHash } from '@windlass/target/resource-id'
 import { z } from 'zod'
 import { latestRelease, readHistory } from '../../records/history.ts'
-import type { Release } from '../../records/release.ts'
+import type { DescribedRelease, Release } from '../../records/release.ts'
 import { migratingJobs, runsRevision, undoneJobs } from '../../records/restored-jobs.ts'
 import { hasData, isWithoutData } from '../../safety/read-situation.ts'
 import type { TargetAccess } from '../../store/target-context.ts'
@@ -28,7 +27,7 @@ interface RunFacts {
 /** Returns the ids of the jobs that a deploy applies without running them, because their version has finished before. */
 export async function findFinishedJobs(context: TargetAccess, facts: RunFacts): Promise<ReadonlySet<string>> {
   const { wanted, observation, forced } = facts
-  const { components } = storedStack(wanted.description)
+  const components = componentsIn(wanted.description)
   const finished = new Set<string>()
   for (const job of wanted.rendered.resources) {
     const { kind, schedule } = components[job.component] ?? {}
@@ -107,7 +106,7 @@ async function hasDataOfLastRun(
     if (isJobWorkload(rendered, id)) for (const one of rendered.resources) if (needs.includes(one.id)) needed.add(one)
   const stores = new Set([...needed].map(({ component }) => component))
   for (const name of stores) {
-    const { kind, form } = storedStack(description).components[name] ?? {}
+    const { kind, form } = componentsIn(description)[name] ?? {}
     if (!storingKinds.includes(kind) || form === 'external') continue
     if (!(await hasData(context, latest, name)) || (await isWithoutData(context, latest, name))) return false
   }
@@ -126,7 +125,7 @@ async function ranBeforeRollback(context: TargetAccess, job: Resource, facts: Ru
     migrates,
     outputs,
     secretOutputs,
-  } = storedStack(wanted.description).components[job.component] ?? {}
+  } = componentsIn(wanted.description)[job.component] ?? {}
   const isOwnTask = before.length + after.length === 0 && migrates === undefined && !outputs && !secretOutputs
   if (!isOwnTask || migratingJobs(wanted).some(({ resource }) => resource.id === job.id)) return false
   if (!facts.observation.resources.some(({ component }) => component === job.component)) return false

@@ -1,4 +1,3 @@
-import type { DescribedRelease } from '@windlass/target/holders-of'
 import type { Rendered } from '@windlass/target/resource'
 import type { ChangeContext } from '../../change/change-context.ts'
 import type { DraftOptions } from '../../change/intent.ts'
@@ -14,7 +13,7 @@ import {
   unfinishedReleases,
 } from '../../records/history.ts'
 import { withPresentOthers } from '../../records/present-release.ts'
-import type { Release } from '../../records/release.ts'
+import type { DescribedRelease, Release } from '../../records/release.ts'
 import { findStaleStarts } from '../../safety/data/data-moves.ts'
 import { findEmptyStarts } from '../../safety/data/empty-starts.ts'
 import { readSituation } from '../../safety/read-situation.ts'

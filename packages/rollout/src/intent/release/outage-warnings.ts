@@ -1,5 +1,6 @@
 import { routedWorkload } from '@windlass/stack/checked-workloads'
-import { storedStack } from '@windlass/stack/stored-stack'
+import type { Stack } from '@windlass/stack/stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import { isOfCompose } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
 import { reloadsConfig } from '@windlass/target/process-set'
@@ -13,7 +14,7 @@ import { ChangeReach } from '../../verdict/change-reach.ts'
 /** Announces, in one warning, the outages that a plan cannot avoid. Any other outage leaves the release not verified. */
 export function withOutageWarning<Draft extends Plan>(
   plan: Draft,
-  description: unknown,
+  description: Stack | undefined,
   observation: Observation,
 ): Draft {
   const down = downServices(plan, description, observation)
@@ -51,9 +52,13 @@ interface Interruption {
 }
 
 /** Finds the interruptions of all that can get test requests: the stack's routes, checked components, charts and manifests. */
-function interruptedRequests(plan: Plan, description: unknown, { resources }: Observation): readonly Interruption[] {
+function interruptedRequests(
+  plan: Plan,
+  description: Stack | undefined,
+  { resources }: Observation,
+): readonly Interruption[] {
   const reach = new ChangeReach(plan, description)
-  const components = storedStack(description).components
+  const components = componentsIn(description)
   const isServing = (name: string) => {
     const own = resources.filter(({ component }) => component === name)
     // A new component interrupts requests only if it takes the place of another one.
@@ -97,11 +102,11 @@ interface DownService {
 }
 
 /** Finds the services on one machine whose ports will not answer for a while. */
-function downServices(plan: Plan, description: unknown, { resources }: Observation): readonly DownService[] {
+function downServices(plan: Plan, description: Stack | undefined, { resources }: Observation): readonly DownService[] {
   return componentChanges(plan).flatMap(({ component, hasOutage }) => {
     const replicas = resources.filter((one) => one.component === component).flatMap((one) => one.replicas)
     const serving = replicas.filter(serves)
-    const isService = storedStack(description).components[component]?.kind === 'service'
+    const isService = componentsIn(description)[component]?.kind === 'service'
     const hasPort = serving.some(({ addresses }) => Object.keys(addresses).length > 0)
     // The services of a compose project reach each other without published ports.
     const isInProject = plan.rendered.resources.some((one) => one.component === component && isOfCompose(one.body))
@@ -110,7 +115,7 @@ function downServices(plan: Plan, description: unknown, { resources }: Observati
   })
 }
 
-function downSentences(down: readonly DownService[], description: unknown): readonly string[] {
+function downSentences(down: readonly DownService[], description: Stack | undefined): readonly string[] {
   const [first] = down
   if (first === undefined) return []
   if (down.length > 1)
@@ -123,8 +128,8 @@ function downSentences(down: readonly DownService[], description: unknown): read
 }
 
 /** Names the setting that avoids the outage of a routed service, unless the service cannot have it. */
-function sideBySideAdvice(description: unknown, name: string): string {
-  const components = storedStack(description).components
+function sideBySideAdvice(description: Stack | undefined, name: string): string {
+  const components = componentsIn(description)
   const service = components[name]
   const isRouted = Object.values(components).some(
     (one) => one.kind === 'ingress' && one.routes.some(({ component }) => component === name),

@@ -1,7 +1,6 @@
 import { parseOutputs } from '@windlass/interfaces/job-outputs'
 import { listed } from '@windlass/interfaces/wording'
 import { nameIn, namesIn } from '@windlass/stack/former-name'
-import type { DescribedRelease } from '@windlass/target/holders-of'
 import type { Observation } from '@windlass/target/observation'
 import type { RerunCauses } from '@windlass/target/release-queries'
 import type { Rendered, Resource } from '@windlass/target/resource'
@@ -9,7 +8,7 @@ import type { Target } from '@windlass/target/target'
 import type { OutputReplacement, Plan } from '../../plan/plan.ts'
 import { expectedRelease, latestRelease } from '../../records/history.ts'
 import { runsJob } from '../../records/job-runs.ts'
-import type { Release } from '../../records/release.ts'
+import type { DescribedRelease, Release } from '../../records/release.ts'
 import { jobOf } from './finished-runs.ts'
 
 /* Decides for each job that has written outputs whether a deploy keeps or replaces them. */

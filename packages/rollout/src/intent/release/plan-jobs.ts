@@ -1,6 +1,5 @@
 import { runsOnlyForListedFiles } from '@windlass/stack/job-triggers'
-import { storedStack } from '@windlass/stack/stored-stack'
-import type { DescribedRelease } from '@windlass/target/holders-of'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import type { Observation } from '@windlass/target/observation'
 import type { Resource } from '@windlass/target/resource'
 import type { DraftOptions } from '../../change/intent.ts'
@@ -8,7 +7,7 @@ import type { Plan } from '../../plan/plan.ts'
 import { latestRelease } from '../../records/history.ts'
 import { interruptedMigrations } from '../../records/interrupted-migrations.ts'
 import { repeatableSetups } from '../../records/lost-setups.ts'
-import type { Release } from '../../records/release.ts'
+import type { DescribedRelease, Release } from '../../records/release.ts'
 import { migratingJobs, pendingMigrations, runsRevision, undoneJobs } from '../../records/restored-jobs.ts'
 import type { DueUpgrade } from '../../safety/release/release-facts.ts'
 import type { TargetAccess } from '../../store/target-context.ts'
@@ -83,7 +82,7 @@ async function dueMigrations(
   context: TargetAccess,
   { wanted, releases, acceptsNewData }: Facts,
 ): Promise<readonly DueMigration[]> {
-  const { components } = storedStack(wanted.description)
+  const components = componentsIn(wanted.description)
   const before = latestRelease(releases)?.rendered.resources ?? []
   const isUnchanged = ({ id, digest }: Resource) => before.some((one) => one.id === id && one.digest === digest)
   const spared = migratingJobs(wanted)

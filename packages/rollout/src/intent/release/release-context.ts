@@ -1,5 +1,5 @@
 import type { NodeFiles } from '@windlass/data/data-task'
-import type { DescribedRelease } from '@windlass/target/holders-of'
+import type { Stack } from '@windlass/stack/stack'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered, Resource } from '@windlass/target/resource'
 import type { Changed } from '../../change/change.ts'
@@ -13,7 +13,7 @@ import type { Operation, Plan, ReleasePurpose } from '../../plan/plan.ts'
 import type { FactRecorder } from '../../records/fact-recorder.ts'
 import type { UsableHistory } from '../../records/history.ts'
 import type { Journal } from '../../records/journal.ts'
-import type { Release } from '../../records/release.ts'
+import type { DescribedRelease, Release } from '../../records/release.ts'
 import type { ReleaseDetails } from '../../records/release-details.ts'
 import type { Migrations } from '../../run/migrations.ts'
 import type { Checked } from '../../safety/check-plan.ts'
@@ -176,11 +176,11 @@ export interface WantedRelease {
   /**
    * The description that `rendered` comes from, stored with the release for later changes. Plain JSON, without secrets.
    */
-  readonly description: unknown
+  readonly description?: Stack | undefined
   /** Absolute path of the stack file that it was read from. */
   readonly file?: string | undefined
   /** The description in the stack file now, if the release is not made from all of that file. */
-  readonly fileDescription?: unknown
+  readonly fileDescription?: Stack | undefined
   readonly details?: ReleaseDetails | undefined
   readonly environment: string
   readonly intent: ReleasePurpose

@@ -11,7 +11,6 @@ import { clientFailuresOf, failedChecksOf, isBroken } from '../../records/failed
 import { currentRelease, isHalfway, lastDeployed, lastWorking, readHistory } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
 import { backupsFor, type SuitedBackup } from '../../records/release-backups.ts'
-import { readReleaseDetails } from '../../records/release-details.ts'
 import type { Verdict } from '../../records/verdict-schema.ts'
 import { withoutPort } from '../../routes/test-request.ts'
 import type { TargetAccess } from '../../store/target-context.ts'
@@ -53,8 +52,7 @@ export async function readOutcome(
   const earlier = releases.filter(({ number }) => number < release.number)
   const tried = earlier.find(({ number }) => intent.kind === 'rollback' && number === intent.to)
   const usual = usualRelease(verdict) ?? release.number
-  const detailsOf = await readReleaseDetails({ records: target.records, signal })
-  const hasServed = (one: Release) => !isHalfway(one, releases) && !detailsOf(one).isFirstPart
+  const hasServed = (one: Release) => !isHalfway(one, releases) && !one.details?.isFirstPart
   const candidates = earlier.filter((one) => one !== tried && one.number <= usual && hasServed(one))
   const working = currentRelease(earlier) && lastWorking(candidates)
   const before = tried ?? (state === 'kept' ? working : currentRelease(earlier))

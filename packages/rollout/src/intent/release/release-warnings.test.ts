@@ -1,14 +1,15 @@
-import type { DescribedRelease } from '@windlass/target/holders-of'
+import type { Component } from '@windlass/stack/component'
 import { expect, test } from 'vitest'
 import { goodBody, simulatedResource } from '../../../testing/simulated-body.ts'
-import { chainGate, workload } from '../../../testing/simulated-release.ts'
+import { chainGate, stackOf, workload } from '../../../testing/simulated-release.ts'
+import type { DescribedRelease } from '../../records/release.ts'
 import { impatientProbes } from './release-warnings.ts'
 
 function release(described: object, container: object): DescribedRelease {
   const body = { spec: { template: { spec: { containers: [{ name: 'main', ...container }] } } } }
   const node = { ...simulatedResource({ id: 'sim/node', body: goodBody }), body }
   const rendered = { resources: [node], workloads: [{ ...workload(node, 1), gates: [chainGate] }] }
-  return { rendered, description: { components: { node: described } } }
+  return { rendered, description: { ...stackOf({}), components: { node: described as Component } } }
 }
 
 const adopted = { kind: 'manifests' }

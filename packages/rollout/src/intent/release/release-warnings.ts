@@ -1,11 +1,11 @@
 import { unstrippedRouteWarnings } from '@windlass/stack/node-routes'
-import { storedStack } from '@windlass/stack/stored-stack'
-import type { DescribedRelease } from '@windlass/target/holders-of'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import { probeLimitsOf } from '@windlass/target/pod-traits'
 import { changedMigrators } from '../../plan/data/may-migrate.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { untestedPodWarnings } from '../../plan/resource/test-pod-rules.ts'
 import { lastDeployed } from '../../records/history.ts'
+import type { DescribedRelease } from '../../records/release.ts'
 import { arrivingKeyWarnings } from '../../safety/keys/attester-starts.ts'
 import { changedKeyWarnings } from '../../safety/keys/new-keys.ts'
 import { returnWarnings } from './abandoned-canary.ts'
@@ -25,7 +25,7 @@ const warningRules: readonly WarningRule[] = [
   (_, plan) => plan.warnings,
   ({ plannedJobs }, plan) => plannedJobs.warningsFor(plan),
   ({ isDryRun, facts }, plan) => (isDryRun ? untestedPodWarnings(plan, facts.description, facts.observation) : []),
-  ({ wanted }) => unstrippedRouteWarnings(storedStack(wanted.description).components),
+  ({ wanted }) => unstrippedRouteWarnings(componentsIn(wanted.description)),
   ({ facts }) => changedKeyWarnings(facts.situation),
   ({ facts }, plan) => arrivingKeyWarnings({ ...facts, plan }),
   ({ wanted, facts }) => impatientProbes(wanted, lastDeployed(facts.releases)),
@@ -54,7 +54,7 @@ export function impatientProbes(wanted: DescribedRelease, good: DescribedRelease
   return changedMigrators(wanted, good).flatMap(({ resource }) => {
     const containers = probeLimitsOf(resource)
     const { component } = resource
-    const described = storedStack(wanted.description).components[component]
+    const described = componentsIn(wanted.description)[component]
     const isRendered = described !== undefined && ['chain', 'database', 'service'].includes(described.kind)
     const subject = `${component} may migrate its data, but Kubernetes kills`
     if (isRendered) {

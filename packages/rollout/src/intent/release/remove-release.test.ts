@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { extendTarget } from '../../../testing/extend-target.ts'
-import { chainRelease, nodesOf } from '../../../testing/simulated-release.ts'
+import { chainRelease, nodesOf, stackOf } from '../../../testing/simulated-release.ts'
 import { SimulatedTarget } from '../../../testing/simulated-target.ts'
 import { type Simulation, simulate } from '../../../testing/simulation.ts'
 import { rollbackDestination } from '../../records/rollback-destination.ts'
@@ -270,7 +270,9 @@ describe('an object blocked by a finalizer', () => {
 
 it('the first deploy after a removal warns if it takes back a `scale`', async () => {
   const simulation = simulate()
-  const scaled = (replicas: number) => ({ description: { components: { node: { replicas } } } })
+  const scaled = (replicas: number) => ({
+    description: stackOf({ node: { kind: 'service', image: 'node', replicas } }),
+  })
   await simulation.deploy(chainRelease({}), scaled(3))
   await simulation.deploy(chainRelease({ replicas: 4 }), { ...scaled(4), intent: { kind: 'set', change: 'replicas' } })
   await remove(simulation)

@@ -8,7 +8,6 @@ import { headingOf } from '../../change/hold-locks.ts'
 import type { IntentDraft, Recorded } from '../../change/intent.ts'
 import { sentence } from '../../findings/finding.ts'
 import { chainGateOf } from '../../plan/chain-gate.ts'
-import { releaseOperations } from '../../plan/operation-effect.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { planRemoval } from '../../plan/release/plan-removal.ts'
 import { hiddenRemovalWarnings } from '../../plan/resource/hidden-resources.ts'
@@ -115,9 +114,9 @@ async function recordRemoval(
     releases,
     number: history.nextNumber,
     intent: { kind: 'remove' },
-    description: null,
+    description: undefined,
     rendered: { resources: [], workloads: [] },
-    operations: releaseOperations(plan.operations),
+    operations: [...plan.operations],
   })
 
   // Objects that a good release has adopted stay as it left them.

@@ -1,7 +1,7 @@
 import type { ObservedChain } from '@windlass/facts/ask-chains'
 import { answeringNodes } from '@windlass/facts/chain-facts'
 import { withReachedRules } from '@windlass/stack/consensus-difference'
-import { stackSchema } from '@windlass/stack/stack'
+import type { Stack } from '@windlass/stack/stack'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered, Workload } from '@windlass/target/resource'
 import { withPossibleNeeds } from '../../plan/release/resource-order.ts'
@@ -40,7 +40,7 @@ export async function restorableRelease(options: {
   const { current, releases, observation, chains, events = [] } = options
   let restorable: RestorableRelease = { release: current, kept: [] }
   // The rules of a recovered release are unknown.
-  if (current.description === null) return restorable
+  if (current.description === undefined) return restorable
   const later = releases.filter(({ number }) => number > current.number)
   let found: readonly ObservedChain[] | undefined
   for (const next of later) {
@@ -75,9 +75,8 @@ export async function restorableRelease(options: {
 }
 
 /** Finds the chains whose later rules apply at the height that they may `reach`, and returns `earlier` with those rules. */
-function keepReachedRules(earlier: unknown, later: unknown, reach: ReadonlyMap<string, number>) {
-  const [before, after] = [earlier, later].map((description) => stackSchema.safeParse(description).data)
-  return before && after ? withReachedRules(before, after, reach) : { kept: [], description: earlier }
+function keepReachedRules(earlier: Stack | undefined, later: Stack | undefined, reach: ReadonlyMap<string, number>) {
+  return earlier && later ? withReachedRules(earlier, later, reach) : { kept: [], description: earlier }
 }
 
 /**

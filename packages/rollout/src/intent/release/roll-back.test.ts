@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { extendTarget } from '../../../testing/extend-target.ts'
 import { type Program, signingStack } from '../../../testing/signing-stack.ts'
 import { simulate } from '../../../testing/simulation.ts'
+import { paragraphOf } from '../../records/paragraph-of.ts'
 
 test.each([
   ['keeps a serving workload whose program was replaced in place', true, ['node']],
@@ -15,7 +16,7 @@ test.each([
   const [, failed] = await releases()
   const applies = failed?.rollback?.operations.filter(({ kind }) => kind === 'apply')
   expect([state, applies?.map(({ component }) => component)]).toEqual(['rolled-back', restored])
-  expect(failed?.paragraph?.includes('not verified: signer keeps running')).toBe(isInPlace)
+  expect((failed && paragraphOf(failed))?.includes('not verified: signer keeps running')).toBe(isInPlace)
 })
 
 test('no rollback starts the same programs again', async () => {

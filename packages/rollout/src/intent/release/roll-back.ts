@@ -10,14 +10,13 @@ import type { IntentDraft } from '../../change/intent.ts'
 import type { Evidence } from '../../findings/collect-evidence.ts'
 import { observeChains } from '../../findings/observe-chains.ts'
 import { type Aftermath, partsOfFinding } from '../../findings/paragraph.ts'
-import { releaseOperations } from '../../plan/operation-effect.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { planRelease } from '../../plan/release/plan-release.ts'
 import { planRemoval } from '../../plan/release/plan-removal.ts'
 import { failedBefore, notReadyBefore, serves } from '../../plan/replica-state.ts'
-import { withUnverified } from '../../plan/unverified.ts'
 import { adoptedIn, writeRelease } from '../../records/history.ts'
 import { changedBy, keptReason, type Release } from '../../records/release.ts'
+import { plainVerdict } from '../../records/verdicts.ts'
 import type { Measurement } from '../../routes/measurement.ts'
 import type { Failure, RolloutEvent } from '../../run/rollout-event.ts'
 import { refusalsInWords } from '../../safety/check-plan.ts'
@@ -143,7 +142,7 @@ async function draftRollBack(run: FailedRun): Promise<IntentDraft<Plan, { readon
     async record(_changeContext, plan) {
       const release = {
         ...run.release,
-        rollback: { to: run.fallback?.release.number, operations: releaseOperations(plan.operations) },
+        rollback: { to: run.fallback?.release.number, operations: [...plan.operations] },
       }
       // A failed write, for example because of a quota, must not prevent restoring service.
       await writeRelease({ ...locked, release }).catch(mayFail({ signal: lost }))
@@ -156,7 +155,7 @@ async function draftRollBack(run: FailedRun): Promise<IntentDraft<Plan, { readon
           stage: 'rollback',
           onFailure: 'go-on',
           release,
-          description: restorable?.release.description ?? {},
+          description: restorable?.release.description ?? null,
           journal,
           confirms,
           measuredUntilMs: run.measuredUntilMs,
@@ -196,7 +195,7 @@ async function endRollBack(
   else if (fallback?.status === 'applied')
     await writeRelease({
       ...locked,
-      release: { ...fallback, status: 'deployed', paragraph: withUnverified(fallback.paragraph, unverified) },
+      release: { ...fallback, status: 'deployed', verdict: plainVerdict('deployed', unverified) },
     })
   const givenBack = plan.operations
     .filter((operation) => operation.kind === 'remove' && operation.givesBack)
@@ -246,7 +245,8 @@ async function writeMixed(run: ReleaseRun, back: Release, { intent, operations }
     by: run.release.by,
     createdAtMs: atMs,
     finishedAtMs: atMs,
-    operations: releaseOperations(operations),
+    operations: [...operations],
+    verdict: plainVerdict('deployed'),
   }
   await writeRelease({ ...locked, release: mixed })
 }

@@ -30,9 +30,9 @@ describe('deploying', () => {
   it('stores a new description even if no workload changes', async () => {
     const { deploy, releases } = simulate()
     await deploy(chainRelease({}))
-    const renamed = await deploy(chainRelease({}), { description: { comment: 'another' } })
+    const renamed = await deploy(chainRelease({}), { description: stackOf({}, { tier: 'staging' }) })
     expect(renamed).toMatchObject({ state: 'deployed', plan: { operations: [] } })
-    expect((await releases()).at(-1)).toMatchObject({ number: 2, description: { comment: 'another' } })
+    expect((await releases()).at(-1)).toMatchObject({ number: 2, description: { tier: 'staging' } })
   })
 
   it('warns that an older copy of the description takes back a newer release', async () => {
@@ -43,7 +43,7 @@ describe('deploying', () => {
       description: web('web:2', 'red'),
       holder: 'windlass deploy by sam on ci (process 7)',
     })
-    const warningsOf = async (description: unknown) =>
+    const warningsOf = async (description: ReturnType<typeof web>) =>
       (await deploy(chainRelease({}), { description, isDryRun: true })).plan.warnings
     expect(await warningsOf(web('web:1', 'blue'))).toEqual([
       'This takes back what release 2 changed (deploy, by sam on ci): components.web.image.',
@@ -56,8 +56,8 @@ describe('deploying', () => {
   it('names the object of a chart whose change is taken back', async () => {
     const { deploy } = simulate()
     const scaled = (replicas: number) => {
-      const objects = [{ kind: 'Deployment', metadata: { name: 'web' }, spec: { replicas } }]
-      return { description: { components: { shop: { objects } } } }
+      const objects = [{ apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'web' }, spec: { replicas } }]
+      return { description: stackOf({ shop: { kind: 'chart', chart: './shop', objects } }) }
     }
     await deploy(chainRelease({}), scaled(1))
     await deploy(chainRelease({}), { ...scaled(2), holder: 'a colleague' })
@@ -68,8 +68,8 @@ describe('deploying', () => {
   it('does not take the deletion of one object of a chart for that of another', async () => {
     const { deploy } = simulate()
     const having = (...kinds: string[]) => {
-      const objects = kinds.map((kind) => ({ kind, metadata: { name: 'api-token' } }))
-      return { description: { components: { shop: { objects } } } }
+      const objects = kinds.map((kind) => ({ apiVersion: 'v1', kind, metadata: { name: 'api-token' } }))
+      return { description: stackOf({ shop: { kind: 'chart', chart: './shop', objects } }) }
     }
     await deploy(chainRelease({}), having('Service', 'Deployment'))
     await deploy(chainRelease({}), { ...having('Ingress', 'Service', 'Deployment'), holder: 'a colleague' })
@@ -81,9 +81,15 @@ describe('deploying', () => {
 
   it('does not take a third value of a mount for the first one', async () => {
     const { deploy } = simulate()
-    const mounting = (mount: object) => ({ description: { components: { db: { mounts: [mount] } } } })
+    const lists = { command: [], options: [], networks: [], published: [], needs: [], follows: [] }
+    const names = { project: 'shop', directory: '/shop', service: 'db', number: 1, name: 'shop-db-1', image: 'db' }
+    const container = { ...lists, ...names, pull: 'never', variables: {}, kind: 'service', restart: 'no', stopGraceMs: 1 }
+    const mounting = (mount: object) => {
+      const containers = [{ ...container, mounts: [{ ...mount, target: '/data', options: [] }] }]
+      return { description: stackOf({ db: { kind: 'compose', file: 'compose.yaml', containers } }) }
+    }
     await deploy(chainRelease({}), mounting({ kind: 'volume', name: 'first' }))
-    await deploy(chainRelease({}), { ...mounting({ kind: 'path', source: '/second' }), holder: 'a colleague' })
+    await deploy(chainRelease({}), { ...mounting({ kind: 'path', source: '/second', isCreated: false }), holder: 'a colleague' })
     const warningsOf = async (name: string) =>
       (await deploy(chainRelease({}), { ...mounting({ kind: 'volume', name }), isDryRun: true })).plan.warnings
     expect(await warningsOf('third')).not.toContainEqual(expect.stringContaining('takes back'))
@@ -162,12 +168,10 @@ describe('deploying', () => {
     expect((await releases()).at(-1)).toMatchObject({ status: 'running' })
   })
 
-  it('stores no effects of operations, which older commands would refuse', async () => {
+  it('stores the effects of operations', async () => {
     const { deploy, releases } = simulate()
-    const { plan } = await deploy(chainRelease({}))
-    expect(plan.operations[0]).toMatchObject({ effect: 'create' })
-    await deploy(chainRelease({ app: { version: 2, behaviour: 'crash' } }))
-    expect(JSON.stringify([await releases(), describePlan(plan)])).not.toContain('"effect"')
+    await deploy(chainRelease({}))
+    expect((await releases())[0]?.operations[0]).toMatchObject({ effect: 'create' })
   })
 
   it('checks the rules before it changes anything', async () => {

@@ -1,12 +1,11 @@
-import { storedStack } from '@windlass/stack/stored-stack'
-import type { DescribedRelease } from '@windlass/target/holders-of'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import type { Observation } from '@windlass/target/observation'
 import { isJobWorkload, type Rendered, type Resource } from '@windlass/target/resource'
 import { effectiveDeclaration, hasSameCommand, usesData } from '../../plan/data/may-migrate.ts'
 import { type Operation, type Plan, skippedJobs } from '../../plan/plan.ts'
 import { serves } from '../../plan/replica-state.ts'
 import { readHistory } from '../../records/history.ts'
-import type { Release } from '../../records/release.ts'
+import type { DescribedRelease, Release } from '../../records/release.ts'
 import { migratingJobs } from '../../records/restored-jobs.ts'
 import type { Failure, RolloutEvent } from '../../run/rollout-event.ts'
 import { hasData } from '../../safety/read-situation.ts'
@@ -41,7 +40,7 @@ export function rollbackJobs(rollback: Rollback, { observation, undone = [], rer
     .filter((job) => servicesAfter(rendered, job).length > 0 && isExempt(job))
   const repeated = assumedMigrations(rollback).filter(({ component }) => reruns.includes(component))
   const dueJobs = new Set([...undone, ...idsOf(builds), ...idsOf(repeated)])
-  const { components } = storedStack(destination.description)
+  const components = componentsIn(destination.description)
   const ofUser = rendered.resources.filter(({ id, component }) => {
     const { kind, schedule } = components[component] ?? {}
     return isJobWorkload(rendered, id) && kind === 'job' && schedule === undefined

@@ -1,9 +1,9 @@
+import type { Stack } from '@windlass/stack/stack'
 import { comparableDescription } from '@windlass/stack/without-folders'
 import { canonicalJson } from '@windlass/target/canonical-json'
 import type { Observation } from '@windlass/target/observation'
 import type { HeldChangeContext } from '../../change/change-context.ts'
 import type { RunSettings } from '../../change/trace-run.ts'
-import { releaseOperations } from '../../plan/operation-effect.ts'
 import type { Operation, Plan } from '../../plan/plan.ts'
 import { strategyOf } from '../../plan/plan-strategy.ts'
 import { isRemovedFirst } from '../../plan/release/make-room.ts'
@@ -28,7 +28,7 @@ export function sameRelease({ wanted }: ReleaseIntent, { draft, plan }: ReleaseP
   const { releases } = draft.history
   const running = draft.recovered ? undefined : expectedRelease(releases)
   if (running === undefined || plan.operations.length > 0 || unfinishedReleases(releases).length > 0) return undefined
-  const textOf = (description: unknown) => canonicalJson(comparableDescription(description))
+  const textOf = (description: Stack | undefined) => canonicalJson(comparableDescription(description))
   return textOf(running.description) === textOf(wanted.description) ? running : undefined
 }
 
@@ -54,7 +54,7 @@ export async function recordRelease(
     intent,
     description,
     rendered: plan.rendered,
-    operations: releaseOperations(plan.operations),
+    operations: [...plan.operations],
     releases,
     recovered,
     details,

@@ -1,6 +1,7 @@
 import { hiddenValues } from '@windlass/interfaces/container-settings'
 import { firstListed } from '@windlass/interfaces/wording'
-import { componentsAsStored } from '@windlass/stack/stored-stack'
+import type { Stack } from '@windlass/stack/stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import { comparableDescription } from '@windlass/stack/without-folders'
 import type { RecordStore } from '@windlass/target/record-store'
 import { objectBody } from '@windlass/target/resource-body'
@@ -28,7 +29,7 @@ export async function takenBackWarnings(options: {
   readonly records: RecordStore
   readonly signal: AbortSignal
   readonly running: Release
-  readonly description: unknown
+  readonly description: Stack | undefined
   readonly intent: ReleasePurpose
   /** Only releases of these kinds are named. */
   readonly kinds?: readonly ReleasePurpose['kind'][] | undefined
@@ -37,13 +38,13 @@ export async function takenBackWarnings(options: {
 }): Promise<readonly string[]> {
   const { running, description } = options
   const changes = new Map(settingChanges({ from: running.description, to: description }).map((one) => [one.path, one]))
-  if (running.description === null || changes.size === 0) return []
+  if (running.description === undefined || changes.size === 0) return []
   const { releases } = await readUsableReleases({ ...options, good: comparedReleases })
   const good = releases.filter(({ status, number }) => status === 'deployed' && number <= running.number)
   const own = earlierParts(options.intent, releases)
   return good.toReversed().flatMap((release, index, newestFirst) => {
     const before = newestFirst[index + 1]
-    if (before === undefined || before.description === null || own.includes(release)) return []
+    if (before === undefined || before.description === undefined || own.includes(release)) return []
     // Masked values can look alike although they differ.
     const differing = new Set(settingChanges({ from: before.description, to: description }).map(({ path }) => path))
     const fields = settingChanges({ from: before.description, to: release.description })
@@ -91,7 +92,13 @@ function isHidden(value = ''): boolean {
   return value === masked || value.search(hiddenValues) >= 0
 }
 
-function settingChanges({ from, to }: { readonly from: unknown; readonly to: unknown }): readonly FieldChange[] {
+function settingChanges({
+  from,
+  to,
+}: {
+  readonly from: Stack | undefined
+  readonly to: Stack | undefined
+}): readonly FieldChange[] {
   return fieldDifference({
     from: withNamedObjects(comparableDescription(from)),
     to: withNamedObjects(comparableDescription(to)),
@@ -102,9 +109,9 @@ function settingChanges({ from, to }: { readonly from: unknown; readonly to: unk
  * Gives each object of a chart or of manifests a `name`, so that it is compared with itself when others come or go. The name is
  * encoded, because one like `api-token` would mask all fields of its object.
  */
-function withNamedObjects(description: unknown): unknown {
+function withNamedObjects(description: Stack | undefined): unknown {
   const copy = structuredClone(description)
-  for (const object of Object.values(componentsAsStored(copy)).flatMap(({ objects = [] }) => objects)) {
+  for (const object of Object.values(componentsIn(copy)).flatMap(({ objects = [] }) => objects)) {
     const { kind, metadata } = objectBody(object)
     Object.assign(object, { name: `0x${Buffer.from(`${kind} ${metadata?.name}`).toString('hex')}` })
   }

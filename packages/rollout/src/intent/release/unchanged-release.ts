@@ -5,16 +5,17 @@ import { nextSteps } from '../../change/conclude.ts'
 import { warnUnstored } from '../../change/warn-unstored.ts'
 import { recordBaseline } from '../../findings/baseline.ts'
 import { askRoutes } from '../../findings/route-results.ts'
+import { changesComponent } from '../../plan/operation-effect.ts'
 import type { Plan } from '../../plan/plan.ts'
-import { withUnverified } from '../../plan/unverified.ts'
-import { clientFailuresOf, failedChecksOf, withFailedChecks, withStandingFailure } from '../../records/failed-checks.ts'
+import { clientFailuresOf, failedChecksOf, withStandingFailure } from '../../records/failed-checks.ts'
 import { writeRelease } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
 import { verified, withUnverifiedChecks } from '../../records/verdict-schema.ts'
+import { plainVerdict } from '../../records/verdicts.ts'
 import { unclearedChecks } from '../../verdict/failed-results.ts'
 import { servingIn } from '../../verdict/judge.ts'
 import { openChecks } from '../../verdict/open-checks/open-checks.ts'
-import { readStoredChecks, storeChecks } from '../../verdict/open-checks/stored-checks.ts'
+import { storeChecks, storedChecks } from '../../verdict/open-checks/stored-checks.ts'
 import { stoppedValidators } from '../../verdict/open-checks/unused-changes.ts'
 import { resultOfRoute } from '../../verdict/requests/route-rules.ts'
 import { completeAdoption } from './complete-adoption.ts'
@@ -33,13 +34,15 @@ export async function unchangedRelease(
   const found = plan.intent.kind === 'rollback' ? stoppedValidators(plan, observation) : []
   const run = { stage: 'unchanged', operations: [], found } as const
   const now = { ...held, signal, release: running, observation, run }
-  const open = await openChecks(now, await readStoredChecks(now, running))
+  const open = await openChecks(now, storedChecks(running))
 
   const marks = failedChecksOf(running)
   const routes = marks.length > 0 ? await askRoutes(now, observation, running) : []
   const remaining = unclearedChecks(marks, routes.map(resultOfRoute))
-  const paragraph = withUnverified(running.paragraph, open)
-  const release = remaining.length < marks.length ? withFailedChecks({ ...running, paragraph }, remaining) : running
+  const release =
+    remaining.length < marks.length
+      ? { ...running, failedChecks: remaining, verdict: plainVerdict(running.status, open) }
+      : running
   if (release !== running) await writeRelease({ ...locked, release })
   await storeChecks(now, release, open).catch(mayFail({ signal }))
 
@@ -47,7 +50,7 @@ export async function unchangedRelease(
   const isRetry =
     remaining.length + clientFailuresOf(release, open).length > 0 &&
     (plan.only === undefined ||
-      release.operations.some(({ kind, component }) => kind !== 'gate' && plan.only?.includes(component)))
+      release.operations.some((one) => changesComponent(one) && plan.only?.includes(one.component)))
   const result = { state: 'unchanged', release } as const
   const verdict = isRetry ? withStandingFailure({ ...seen, serving: servingIn(observation) }, release) : seen
   const next = verdict.outcome === 'failed' ? await nextSteps(held, intent, { ending: { result }, verdict }) : []

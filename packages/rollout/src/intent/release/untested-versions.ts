@@ -1,8 +1,8 @@
 import type { Unverified } from '@windlass/facts/gate-state'
-import { hasChecks, storedStack } from '@windlass/stack/stored-stack'
-import type { DescribedRelease } from '@windlass/target/holders-of'
+import { componentsIn, hasChecks } from '@windlass/stack/stored-stack'
 import { changedMigrators } from '../../plan/data/may-migrate.ts'
 import { isRepeatedMigration } from '../../plan/data/repeated-migration.ts'
+import type { DescribedRelease } from '../../records/release.ts'
 import type { LastingEffect } from '../../records/verdict-schema.ts'
 
 /**
@@ -15,7 +15,7 @@ export function untestedVersions(
   undone: DescribedRelease,
   { stays, isAutomatic }: { readonly stays: readonly LastingEffect[]; readonly isAutomatic: boolean },
 ): readonly Unverified[] {
-  const { components } = storedStack(restored?.description)
+  const components = componentsIn(restored?.description)
   const jobs = changedMigrators(undone, restored)
     .filter(({ kind, resource }) => kind === 'job' && !isRepeatedMigration(resource, restored?.rendered))
     .map(({ resource }) => resource)

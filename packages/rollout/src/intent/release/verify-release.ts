@@ -4,6 +4,7 @@ import { mayFail } from '@windlass/errors/may-fail'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { type Observation, withCondition } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
+import type { StoredRecords } from '@windlass/target/stored-record'
 import { change } from '../../change/change.ts'
 import type { ChangeContext, Hold } from '../../change/change-context.ts'
 import { lookCloser } from '../../change/checked-advice.ts'
@@ -13,10 +14,10 @@ import { onlyGates } from '../../plan/clearance.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { planRelease } from '../../plan/release/plan-release.ts'
 import { removalPhase } from '../../plan/release/plan-removal.ts'
-import { withUnverified } from '../../plan/unverified.ts'
-import type { Action } from '../../records/action-history.ts'
+import { unverifiedLine } from '../../plan/unverified.ts'
+import { type Action, actionRecordName, readActions, writeAction } from '../../records/action-history.ts'
 import { recordPasses } from '../../records/breaking-migration.ts'
-import { failedChecksOf, withFailedChecks, withStandingFailure } from '../../records/failed-checks.ts'
+import { failedChecksOf, withStandingFailure } from '../../records/failed-checks.ts'
 import {
   adoptedResources,
   brokenOffRelease,
@@ -27,7 +28,6 @@ import {
 } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
 import { type Verdict, verified, withUnverifiedChecks } from '../../records/verdict-schema.ts'
-import { readVerdicts, writeVerdict } from '../../records/verdicts.ts'
 import { withLock } from '../../records/with-lock.ts'
 import { sumOfMeasurements } from '../../routes/measurement.ts'
 import type { Failure } from '../../run/rollout-event.ts'
@@ -40,7 +40,7 @@ import { judge, type Trace } from '../../verdict/judge.ts'
 import type { CheckContext } from '../../verdict/open-checks/check-row.ts'
 import { checkTable } from '../../verdict/open-checks/check-table.ts'
 import { openChecks } from '../../verdict/open-checks/open-checks.ts'
-import { readStoredChecks, storeChecks } from '../../verdict/open-checks/stored-checks.ts'
+import { readStoredChecks, storeChecks, storedChecks } from '../../verdict/open-checks/stored-checks.ts'
 import { runVerified } from '../../verdict/run-verified.ts'
 import { completeAdoption } from './complete-adoption.ts'
 import { removeLast } from './end-release.ts'
@@ -61,7 +61,7 @@ export async function verifyRelease(
     throw new CodedError('ROLLOUT_NO_RELEASE', 'No release runs here.', { hint: 'Start one with `windlass up`.' })
   const before = await target.observe({ signal })
   const failure = standingFailure(releases, release, before)
-  const stored = await readStoredChecks(options, release)
+  const stored = storedChecks(release)
   if (options.checked?.length) await closeByHand({ ...options, release, observation: before }, options.checked)
   const seen: Omit<Trace, 'events'> = failure
     ? { ran: { state: 'failed', failure }, unverified: [] }
@@ -73,7 +73,7 @@ export async function verifyRelease(
   // Other commands may have opened or closed checks while the gates ran.
   const latest = await readStoredChecks(options, release)
   const unverified = await openChecks({ ...options, release, ...now }, latest)
-  const ofAction = options.after && (await readVerdicts({ records: target.records, signal }))(options.after)
+  const ofAction = options.after && (await actionVerdict({ records: target.records, signal }, options.after))
   const trace = {
     ran: result,
     results,
@@ -83,10 +83,7 @@ export async function verifyRelease(
     testRequests: sumOfMeasurements(ofAction?.testRequests, testRequests),
   }
   const failedChecks = unclearedChecks(failedChecksOf(release), results)
-  const judged = withFailedChecks(
-    { ...release, paragraph: withUnverified(release.paragraph, unverified) },
-    failedChecks,
-  )
+  const judged = { ...release, failedChecks }
   // A change answers only for what it has broken itself, and the release only for its own failed checks.
   const ofRelease = withStandingFailure(judge({ ...trace, results: [] }, {}, before), judged)
   const decided = endsChange(options) ? judge(trace, {}, before) : ofRelease
@@ -96,12 +93,21 @@ export async function verifyRelease(
   const locked = (task: () => Promise<void>) => (options.hold ? task() : withLock({ ...options, task }))
   await recordPasses(options, { rendered: release.rendered, names: passedNames(results) }, locked).catch(mayFail())
   if (release.status === 'applied') return { release: await settle(options, judged, verdict), result, verdict }
-  const hasChanged =
-    judged.paragraph !== release.paragraph || withUnverified('', latest) !== withUnverified('', unverified)
+  const hasChanged = failedChecks.length < failedChecksOf(release).length || linesOf(latest) !== linesOf(unverified)
   // The verdict holds even if the user may only read, or another command has the lock.
   if (release.status === 'deployed' && hasChanged && failuresAmong(results).length === 0)
     await recordOutcome(options, judged, ofRelease).catch(mayFail())
   return { release, result, verdict }
+}
+
+function linesOf(checks: readonly Unverified[]): string {
+  return checks.map(unverifiedLine).join('\n')
+}
+
+/** The verdict was completed after the action was handed over. */
+async function actionVerdict(stored: StoredRecords, { number }: Action): Promise<Verdict | undefined> {
+  const [action] = await readActions(stored, (name) => name === actionRecordName('record', number))
+  return action?.verdict
 }
 
 function endsChange({ after, hold }: VerifyOptions): boolean {
@@ -150,9 +156,8 @@ function recordOutcome(options: VerifyOptions, release: Release, verdict: Verdic
     const stored = { records: options.target.records, signal }
     const running = expectedRelease(await readRecentReleases(stored))
     if (running?.createdAtMs !== release.createdAtMs) return
-    const { stays = [], testRequests } = (await readVerdicts(stored))(running) ?? {}
-    await writeRelease({ ...stored, release })
-    await writeVerdict(stored, release, { ...verdict, stays, testRequests })
+    const { stays = [], testRequests } = running.verdict ?? {}
+    await writeRelease({ ...stored, release: { ...release, verdict: { ...verdict, stays, testRequests } } })
   }
   return options.hold ? task(options.hold.lost) : withLock({ ...options, task })
 }
@@ -164,8 +169,8 @@ function recordOutcome(options: VerifyOptions, release: Release, verdict: Verdic
 function recordForAction(options: VerifyOptions, action: Action, verdict: Verdict): Promise<void> {
   const task = async (signal: AbortSignal) => {
     const stored = { records: options.target.records, signal }
-    const { unverified = [], stays = [] } = (await readVerdicts(stored))(action) ?? {}
-    await writeVerdict(stored, action, withUnverifiedChecks({ ...verdict, stays }, unverified))
+    const { unverified = [], stays = [] } = (await actionVerdict(stored, action)) ?? {}
+    await writeAction(stored, { ...action, verdict: withUnverifiedChecks({ ...verdict, stays }, unverified) })
   }
   return withLock({ ...options, task })
 }
@@ -191,9 +196,8 @@ function settle(options: VerifyOptions, release: Release, verdict: Verdict): Pro
     const stored = { records, signal: lost }
     const releases = await readRecentReleases(stored)
     if (releases.at(-1)?.number !== release.number) return release
-    const deployed: Release = { ...release, status: 'deployed' }
+    const deployed: Release = { ...release, status: 'deployed', verdict }
     await writeRelease({ ...stored, release: deployed })
-    await writeVerdict(stored, deployed, verdict).catch(mayFail({ signal: lost }))
     const remarks = await change({ ...options, hold }, cleanupIntent(release, releases)).catch((error: unknown) => ({
       paragraph: `Objects that are no longer needed were not removed, and the next release tries again: ${describeError(error).message}`,
     }))

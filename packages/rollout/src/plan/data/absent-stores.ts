@@ -12,7 +12,7 @@ const routingMs = 5_000
 export function storesBeside(rendered: Rendered, id: string): readonly string[] {
   const adopted = rendered.resources.filter(({ isGuest }) => isGuest)
   if (!adopted.some((resource) => resource.id === id)) return []
-  return holdersOf({ rendered: { ...rendered, resources: adopted }, description: null })
+  return holdersOf({ rendered: { ...rendered, resources: adopted }, description: undefined })
     .filter(({ resource, data }) => resource !== id && data.some(({ kind }) => kind === 'volume-claim'))
     .map(({ resource }) => resource)
 }

@@ -1,7 +1,7 @@
-import { storedStack } from '@windlass/stack/stored-stack'
-import type { DescribedRelease } from '@windlass/target/holders-of'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import { processBody } from '@windlass/target/resource-body'
 import { isProcessSet } from '@windlass/target/resource-id'
+import type { DescribedRelease } from '../../records/release.ts'
 import { chainGateOf } from '../chain-gate.ts'
 import type { Operation } from '../plan.ts'
 import { changedMigrators, type Migrator, migratorsOf } from './may-migrate.ts'
@@ -85,7 +85,7 @@ function ownChange(
   const { custom, source } = chainGateOf(rendered.workloads.find((one) => one.resource === resource.id)) ?? {}
   // Windlass's own node reads the data of its other versions.
   if (custom === undefined && source === undefined) return undefined
-  const isDescribed = storedStack(description).components[resource.component]?.kind === 'chain'
+  const isDescribed = componentsIn(description)[resource.component]?.kind === 'chain'
   const [before, now] = [localClients(running, resource), localClients(wanted, resource)]
   const isReplacedInPlace = installedPrograms(running, resource) !== installedPrograms(wanted, resource)
   const hasOtherClient = isReplacedInPlace || (source === 'ethereum' && isProcessSet(resource.id) && before !== now)
@@ -97,7 +97,7 @@ function ownChange(
 /** On one machine, the program of an Ethereum node is a script. Its clients show in their commands and its code. */
 function localClients({ rendered, description }: DescribedRelease, { id }: Migrator['resource']): string {
   const { component = '', body } = rendered.resources.find((one) => one.id === id) ?? {}
-  const { run, beacon } = storedStack(description).components[component] ?? {}
+  const { run, beacon } = componentsIn(description)[component] ?? {}
   return JSON.stringify([run, beacon?.run, processBody(body).content])
 }
 

@@ -1,10 +1,11 @@
 import { maySign } from '@windlass/interfaces/signing'
-import { type StoredComponent, storedStack } from '@windlass/stack/stored-stack'
-import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
+import { componentsIn, type StoredComponent } from '@windlass/stack/stored-stack'
+import { holdersOf } from '@windlass/target/holders-of'
 import { isJobObject } from '@windlass/target/object-traits'
 import { processSetSchema } from '@windlass/target/process-set'
 import { isJobWorkload, type Resource } from '@windlass/target/resource'
 import { hasKindName, isProcessSet, nameInId } from '@windlass/target/resource-id'
+import type { DescribedRelease } from '../../records/release.ts'
 import { chainGateOf } from '../chain-gate.ts'
 import { scheduleOf } from '../scheduled-jobs.ts'
 import { workloadsOf } from '../workloads.ts'
@@ -61,7 +62,7 @@ function runsOnce({ rendered }: DescribedRelease, resource: Resource): boolean {
 }
 
 function componentsOf({ description }: DescribedRelease): Readonly<Record<string, Partial<StoredComponent>>> {
-  return storedStack(description).components
+  return componentsIn(description)
 }
 
 /** Compose services have component names of their own, which the description lacks. */

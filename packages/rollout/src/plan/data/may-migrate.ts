@@ -1,10 +1,11 @@
 import { keepsData } from '@windlass/interfaces/keeps-data'
-import { type StoredComponent, storedStack } from '@windlass/stack/stored-stack'
+import { componentsIn, type StoredComponent } from '@windlass/stack/stored-stack'
 import type { Holder } from '@windlass/target/claim'
-import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
+import { holdersOf } from '@windlass/target/holders-of'
 import { choosesProgram } from '@windlass/target/object-fields'
 import { givenNameOf, isJobObject } from '@windlass/target/object-traits'
 import { isJobWorkload, type Rendered, type Resource } from '@windlass/target/resource'
+import type { DescribedRelease } from '../../records/release.ts'
 import { chainGateOf } from '../chain-gate.ts'
 import { fieldDifference } from '../field-difference.ts'
 import { isPostHook, looksLikeMigration } from './post-hooks.ts'
@@ -85,7 +86,7 @@ export function effectiveDeclaration(
   const declared = declarationOf(job, described)
   const owner = ownerOf(job, described)
   const name = Object.keys(described.components).find((one) => described.components[one] === owner) ?? ''
-  const now: Owner | undefined = storedStack(current.description).components[name]
+  const now: Owner | undefined = componentsIn(current.description)[name]
   if (declared || now?.migrates === undefined || now.kind !== owner.kind) return declared
   const isSameCommand = owner.kind === 'job' ? commandOf(owner) === commandOf(now) : keepsCommand(job, current.rendered)
   if (!isSameCommand) return declared
@@ -95,7 +96,7 @@ export function effectiveDeclaration(
 
 /** Whether the component of a stored job has the same command in the `current` description. */
 export function hasSameCommand(job: Resource, stored: DescribedRelease, current: DescribedRelease): boolean {
-  const now: Owner = storedStack(current.description).components[job.component] ?? {}
+  const now: Owner = componentsIn(current.description)[job.component] ?? {}
   return commandOf(ownerOf(job, describedBy(stored))) === commandOf(now)
 }
 
@@ -126,7 +127,7 @@ export function usesData(release: DescribedRelease, resource: Resource): boolean
 
 function describedBy(release: DescribedRelease): Described {
   const { rendered, description } = release
-  return { rendered, components: storedStack(description).components, holders: holdersOf(release) }
+  return { rendered, components: componentsIn(description), holders: holdersOf(release) }
 }
 
 function asMigrator(resource: Resource, described: Described): Migrator | undefined {

@@ -1,7 +1,7 @@
 import { keepsData } from '@windlass/interfaces/keeps-data'
 import { maySign } from '@windlass/interfaces/signing'
 import { isStoreImage } from '@windlass/stack/database-images'
-import { storedStack } from '@windlass/stack/stored-stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import { holdersOf } from '@windlass/target/holders-of'
 import type { Resource } from '@windlass/target/resource'
 import { isInGroup, isKind } from '@windlass/target/resource-id'
@@ -33,7 +33,7 @@ const asFirstStart: ServiceOrder = { services: new Set(), unphased: new Map(), p
 export function serviceOrderOf(context: PlanContext): ServiceOrder {
   const { description, observation, recreate, restoresServiceFirst } = context
   const isRunning = observation.resources.some(({ replicas }) => replicas.some(serves))
-  const isByPhase = storedStack(description).updateOrder === 'phases'
+  const isByPhase = description?.updateOrder === 'phases'
   if (description === undefined || recreate || !isRunning || !(restoresServiceFirst || isByPhase)) return asFirstStart
 
   const stateless = statelessServices(context)
@@ -47,7 +47,7 @@ export function serviceOrderOf(context: PlanContext): ServiceOrder {
 /** Lists the services, and the Deployments of charts and manifests, that neither keep nor migrate data, and do not sign. */
 function statelessServices({ rendered, description }: PlanContext): readonly Resource[] {
   const release = { rendered, description }
-  const { components } = storedStack(description)
+  const components = componentsIn(description)
   const migrators = migratorsOf(release)
   const holders = holdersOf(release)
   return rendered.resources.filter((resource) => {
@@ -80,7 +80,7 @@ function unphasedIn(
   steady: ReadonlySet<string>,
 ): ServiceOrder['unphased'] {
   const { rendered, description } = context
-  const { components } = storedStack(description)
+  const components = componentsIn(description)
   const byId = new Map(rendered.resources.map((resource) => [resource.id, resource]))
   const workloads = new Map(rendered.workloads.map((workload) => [workload.resource, workload]))
   const isProgram = (id: string) => workloads.has(id) || isInGroup(id, 'apps', 'batch')

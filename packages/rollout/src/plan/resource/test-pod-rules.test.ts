@@ -1,6 +1,7 @@
 import type { Observation } from '@windlass/target/observation'
 import type { Resource } from '@windlass/target/resource'
 import { expect, test } from 'vitest'
+import { stackOf } from '../../../testing/simulated-release.ts'
 import type { Plan } from '../plan.ts'
 import { untestedPodWarnings } from './test-pod-rules.ts'
 
@@ -32,7 +33,7 @@ function warningsOf({ kind = 'Deployment', spec, pod, service, settings, rendere
   const operations = [{ kind: 'apply', resource: id }]
   const workloads = rendered.map((resource) => ({ resource, gates: [] }))
   const plan = { intent: { kind: 'deploy' }, rendered: { resources, workloads }, operations }
-  const description = { components: { shop: { kind: 'chart', chart: './chart', ...settings } } }
+  const description = stackOf({ shop: { kind: 'chart', chart: './chart', ...settings } })
   const observation = { resources: [observed], differences: [{ id: 'v1/Service/api', to: {} }] }
   return untestedPodWarnings(plan as unknown as Plan, description, observation as unknown as Observation)
 }

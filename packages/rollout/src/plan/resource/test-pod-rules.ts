@@ -1,6 +1,7 @@
 import { maySign } from '@windlass/interfaces/signing'
-import { storedStack } from '@windlass/stack/stored-stack'
-import { type DescribedRelease, holdersOf } from '@windlass/target/holders-of'
+import type { Stack } from '@windlass/stack/stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
+import { holdersOf } from '@windlass/target/holders-of'
 import { objectClaims } from '@windlass/target/object-claims'
 import { serviceSelects } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
@@ -8,6 +9,7 @@ import { usesHostPort } from '@windlass/target/pod-traits'
 import type { Resource } from '@windlass/target/resource'
 import { objectBody } from '@windlass/target/resource-body'
 import { isKind, objectName } from '@windlass/target/resource-id'
+import type { DescribedRelease } from '../../records/release.ts'
 import { migratorsOf } from '../data/may-migrate.ts'
 import type { Plan } from '../plan.ts'
 import { hasCanary, type PlannedRelease, replacesServingPods, whyNoOldPodStays, whyNotHeld } from './rollout-hold.ts'
@@ -27,7 +29,7 @@ export function wantsTestPod(
     changesTemplate &&
     replacesServingPods(resource, observation) &&
     !hasCanary(release, resource) &&
-    storedStack(release.description).components[component]?.testPod !== false
+    componentsIn(release.description)[component]?.testPod !== false
   )
 }
 
@@ -65,7 +67,11 @@ export function noTestPodNote(resource: Resource, observation: Observation, reas
 }
 
 /** Names the workloads of charts and manifests that have clients, and whose new version gets them before it is tested. */
-export function untestedPodWarnings(plan: Plan, description: unknown, observation: Observation): readonly string[] {
+export function untestedPodWarnings(
+  plan: Plan,
+  description: Stack | undefined,
+  observation: Observation,
+): readonly string[] {
   const { intent, rendered, operations } = plan
   if (intent.kind === 'rollback') return []
   const release = { rendered, description }

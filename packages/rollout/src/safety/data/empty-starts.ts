@@ -3,12 +3,12 @@ import { blocksInWords } from '@windlass/interfaces/block-removal'
 import { variableOfKey } from '@windlass/interfaces/process-environment'
 import { maySign } from '@windlass/interfaces/signing'
 import { isDatabaseImage } from '@windlass/stack/database-images'
-import { type StoredComponent, storedStack } from '@windlass/stack/stored-stack'
+import { componentsIn, type StoredComponent } from '@windlass/stack/stored-stack'
 import { type Claim, claimsInWords, type Holder, movedMountPoint } from '@windlass/target/claim'
-import type { DescribedRelease } from '@windlass/target/holders-of'
 import { processBody } from '@windlass/target/resource-body'
 import { isProcessSet } from '@windlass/target/resource-id'
 import { lastDeployed } from '../../records/history.ts'
+import type { DescribedRelease } from '../../records/release.ts'
 import {
   dataExcept,
   dataOf,
@@ -26,7 +26,7 @@ type Loss = Omit<EmptyStart, 'holder' | 'isHarmless'> & Partial<Pick<EmptyStart,
 
 /** Lists them for a release, whether or not its plan starts them. Pure. */
 export function findEmptyStarts(situation: Situation, wanted: DescribedRelease): readonly EmptyStart[] {
-  const { components } = storedStack(wanted.description)
+  const components = componentsIn(wanted.description)
   return situation.wanted
     .filter((holder) => !holder.isJob && !mayHaveVoted(holder))
     .flatMap((holder) => {
@@ -97,11 +97,11 @@ export function keptClaims(
 function leftData(holder: Holder, situation: Situation, wanted: DescribedRelease): readonly Loss[] {
   const gained = dataExcept(holder.data, placesOf([...situation.present, ...situation.absent]))
   if (!gained.some((claim) => claim.kind === 'anonymous-volume' || isVacant(situation, claim))) return []
-  const earlier = storedStack(lastDeployed(situation.releases ?? [])?.description).components
+  const earlier = componentsIn(lastDeployed(situation.releases ?? [])?.description)
   return predecessorsOf(holder, situation, wanted).flatMap((other) => {
     const isSame =
       other.id === holder.id ||
-      mayBeSameProgram(earlier[other.component], storedStack(wanted.description).components[holder.component])
+      mayBeSameProgram(earlier[other.component], componentsIn(wanted.description)[holder.component])
     const files = isSame ? situation.observation.leftFiles?.[other.resource] : undefined
     const places = [claimsInWords(leftClaims(other, situation)), files].filter(Boolean)
     if (places.length === 0 || maySign(other.signs)) return []
@@ -125,8 +125,8 @@ function predecessorsOf(holder: Holder, situation: Situation, wanted: DescribedR
   const former = [...situation.present, ...situation.absent]
   const own = former.filter(({ id }) => id === holder.id)
   if (own.length > 0) return own
-  const earlier = storedStack(lastDeployed(situation.releases ?? [])?.description).components
-  const { formerName = holder.component, kind } = storedStack(wanted.description).components[holder.component] ?? {}
+  const earlier = componentsIn(lastDeployed(situation.releases ?? [])?.description)
+  const { formerName = holder.component, kind } = componentsIn(wanted.description)[holder.component] ?? {}
   // `renameRule` judges a component that has dropped its first name.
   if (earlier[formerName]?.formerName !== undefined) return []
   return former.filter(

@@ -1,4 +1,4 @@
-import { storedStack } from '@windlass/stack/stored-stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import type { Rendered } from '@windlass/target/resource'
 import type { AnyOperation } from '../../plan/action-operation.ts'
 import type { Obstacle } from '../../plan/plan.ts'
@@ -46,7 +46,7 @@ export function reviewNewData(effects: PlanEffects, situation: Situation, consen
 
 /** Returns the ids of the refused resources, and of those that need them. An ingress and a watcher serve the others too. */
 function withDependants(refusals: readonly Obstacle[], { resources }: Rendered, { releases = [] }: Situation) {
-  const { components } = storedStack(lastDeployed(releases)?.description)
+  const components = componentsIn(lastDeployed(releases)?.description)
   const ids = new Set(refusals.map(({ resource }) => resource))
   for (const id of ids)
     for (const { id: dependant, component, needs } of resources) {

@@ -31,5 +31,5 @@ export async function restoredMigrations(
   if (resources.length === 0) return undefined
   const restored = new Set(resources.map(({ id }) => id))
   resources.push(...running.rendered.resources.filter(({ id }) => !restored.has(id)))
-  return new Migrations(running, { description: null, rendered: { resources, workloads: [] } }, observation)
+  return new Migrations(running, { description: undefined, rendered: { resources, workloads: [] } }, observation)
 }

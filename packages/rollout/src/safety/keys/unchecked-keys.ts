@@ -3,7 +3,7 @@ import { silentEpochs } from '@windlass/facts/beacon-keys'
 import { canTestify } from '@windlass/facts/foreign-votes'
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { DutiesGateSpec } from '@windlass/interfaces/gate-spec'
-import { storedStack } from '@windlass/stack/stored-stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import type { Holder } from '@windlass/target/claim'
 import type { Observation } from '@windlass/target/observation'
 import type { Rendered } from '@windlass/target/resource'
@@ -77,7 +77,7 @@ export async function uncheckedKeys(
 
 /** Only its `args` can turn the doppelganger protection of an Ethereum validator off. */
 function checksItself({ description }: Release, component: string): boolean {
-  return !/doppelganger/i.test(JSON.stringify(storedStack(description).components[component]?.args ?? []))
+  return !/doppelganger/i.test(JSON.stringify(componentsIn(description)[component]?.args ?? []))
 }
 
 const mainnetEpochMs = 384_000

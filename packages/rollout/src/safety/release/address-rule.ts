@@ -1,6 +1,6 @@
 import { CodedError, refusalOf } from '@windlass/errors/coded-error'
 import { withNewPasswordInAddress } from '@windlass/stack/backups'
-import { type Stack, stackSchema } from '@windlass/stack/stack'
+import type { Stack } from '@windlass/stack/stack'
 import type { StackRule } from './release-facts.ts'
 
 /** Throws `WINDLASS_PASSWORD_IN_ADDRESS` for such a destination of copies, unless the `running` stack has it already. */
@@ -19,7 +19,7 @@ export function refusePasswordInAddress(stack: Stack, running?: Stack): void {
 export const addressRule: StackRule = {
   exempts: ['rollback'],
   riskOf: ({ stack, releases }) =>
-    refusalOf(() => refusePasswordInAddress(stack, stackSchema.safeParse(releases.findLast(isGood)?.description).data)),
+    refusalOf(() => refusePasswordInAddress(stack, releases.findLast(isGood)?.description)),
 }
 
 function isGood({ status }: { readonly status: string }): boolean {

@@ -1,5 +1,5 @@
 import { withReachedRules } from '@windlass/stack/consensus-difference'
-import { parseStack, type Stack } from '@windlass/stack/stack'
+import { type Stack, stackSchema } from '@windlass/stack/stack'
 import { expect, test } from 'vitest'
 import { applyRule } from '../../../testing/apply-rule.ts'
 import type { Release, ReleaseStatus } from '../../records/release.ts'
@@ -7,7 +7,7 @@ import { consensusRule } from './consensus-rule.ts'
 import type { ReleaseFacts } from './release-facts.ts'
 
 function stackWith(consensus: object, image = './prices.js'): Stack {
-  return parseStack({
+  return stackSchema.parse({
     name: 'local',
     environment: 'local',
     target: 'local',
@@ -23,7 +23,7 @@ function released(stacks: readonly Stack[], statuses: readonly ReleaseStatus[]):
     status,
     intent: { kind: status === 'removed' ? 'remove' : 'deploy' },
     environment: 'local',
-    description: status === 'removed' ? null : (stacks[index] ?? stacks[0]),
+    description: status === 'removed' ? undefined : (stacks[index] ?? stacks[0]),
     rendered: { resources: [], workloads: [] },
     by: 'a test',
     createdAtMs: 0,

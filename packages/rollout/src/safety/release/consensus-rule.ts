@@ -2,7 +2,8 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { blocksInWords, copyNames } from '@windlass/interfaces/block-removal'
 import { upgradeKeyFor } from '@windlass/stack/change'
 import { type ConsensusDifference, consensusDifference } from '@windlass/stack/consensus-difference'
-import { parseStack, type Stack } from '@windlass/stack/stack'
+import type { Stack } from '@windlass/stack/stack'
+import { knownStack } from '@windlass/stack/stored-stack'
 import type { StackRule } from './release-facts.ts'
 import { retroactiveChange } from './rule-changes.ts'
 import { slowChainHint } from './upgrade-guard.ts'
@@ -16,7 +17,7 @@ export const consensusRule: StackRule = {
   warnsIfAccepted: true,
   async riskOf(facts) {
     const found = await retroactiveChange(facts, ({ description }) =>
-      consensusDifference(parseStack(description), facts.stack),
+      consensusDifference(knownStack(description), facts.stack),
     )
     if (found === undefined) return undefined
     const { change, head } = found

@@ -5,7 +5,6 @@ import { type ConsensusRules, rulesAt } from '@windlass/interfaces/consensus-rul
 import { spanText } from '@windlass/interfaces/duration-text'
 import { hashRateLimitOf } from '@windlass/stack/chain'
 import { outsidePeersOf } from '@windlass/stack/peers'
-import { stackSchema } from '@windlass/stack/stack'
 import { ownChainsOf } from './own-node-rules.ts'
 import type { StackRule } from './release-facts.ts'
 
@@ -45,7 +44,7 @@ interface Forecast {
 async function forecasts({ stack, current, chains }: Parameters<StackRule['riskOf']>[0]): Promise<readonly Forecast[]> {
   const found: Forecast[] = []
   for (const [component, chain] of ownChainsOf(stack)) {
-    const previous = stackSchema.safeParse(current?.description).data?.components[component]
+    const previous = current?.description?.components[component]
     if (previous?.kind !== 'chain' || chain.genesis !== undefined) continue
     const rules = chain.consensus
     const heights = newDifficultyHeights(previous.consensus, rules)

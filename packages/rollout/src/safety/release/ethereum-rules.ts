@@ -2,13 +2,10 @@ import { CodedError } from '@windlass/errors/coded-error'
 import type { ComponentOf } from '@windlass/stack/component'
 import { lostRecipients, mistypedRecipients } from '@windlass/stack/fee-recipients'
 import type { Stack } from '@windlass/stack/stack'
-import { storedStack } from '@windlass/stack/stored-stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import { lastDeployed } from '../../records/history.ts'
 import { hasData } from '../read-situation.ts'
 import type { StackRule } from './release-facts.ts'
-
-const componentsOf = (release: { readonly description: unknown } | undefined): Stack['components'] =>
-  storedStack(release?.description).components
 
 /** Refuses a new recipient whose fees would be lost. If it runs already, or the stack has no validator, a warning is enough. */
 export const recipientRule: StackRule = {
@@ -16,7 +13,7 @@ export const recipientRule: StackRule = {
   async riskOf({ stack, current, releases }) {
     if (!Object.values(stack.components).some(({ kind }) => kind === 'validator')) return undefined
     const mistyped = await mistypedRecipients(stack.components)
-    const running = lostRecipients(componentsOf(current ?? lastDeployed(releases)), mistyped)
+    const running = lostRecipients(componentsIn((current ?? lastDeployed(releases))?.description), mistyped)
     const added = lostRecipients(stack.components, mistyped).find(
       ({ path, address, network }) =>
         !running.some((one) => one.address === address && one.network === network && one.path[1] === path[1]),
@@ -39,7 +36,7 @@ export const passwordRule: StackRule = {
       if (!plan.operations.some(({ kind, component }) => kind === 'apply' && component === name)) continue
       const { keys, password } = validator
       if (keys?.from !== 'file' || !password || password.from === 'existing' || password.from === 'external') continue
-      const before = componentsOf(lastDeployed(releases))[name]
+      const before = componentsIn(lastDeployed(releases)?.description)[name]
       const runningKeys = before?.kind === 'validator' ? before.publicKeys : []
       for (const file of sampledFiles(validator, runningKeys)) {
         const answer = await changeContext.target.isWrongPassword?.(`${keys.path}/${file}`, password)
@@ -82,7 +79,7 @@ export const networkRule: StackRule = {
   async riskOf({ stack, changeContext, releases }) {
     const last = lastDeployed(releases)
     for (const [component, chain] of Object.entries(stack.components)) {
-      const [from, to] = [networkOf(componentsOf(last)[component]), networkOf(chain)]
+      const [from, to] = [networkOf(componentsIn(last?.description)[component]), networkOf(chain)]
       if (!last || !from || !to || from === to || !(await hasData(changeContext, last, component))) continue
       const message = `${component} has the data of ${from}, and ${to} needs empty data.`
       return new CodedError('WINDLASS_CONSENSUS_CHANGE', message, {

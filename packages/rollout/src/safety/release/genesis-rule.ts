@@ -11,7 +11,7 @@ import {
   unscheduledChanges,
 } from '@windlass/stack/genesis-difference'
 import { valueAt } from '@windlass/stack/path'
-import { parseStack, type Stack } from '@windlass/stack/stack'
+import type { Stack } from '@windlass/stack/stack'
 import { configMapEntriesOf } from '@windlass/target/pod-traits'
 import type { Rendered, Workload } from '@windlass/target/resource'
 import { chainGateOf, haltUpgradeOf } from '../../plan/chain-gate.ts'
@@ -55,7 +55,7 @@ async function riskOfRunningChain(workload: Workload, facts: Facts): Promise<Cod
   const { component, resource } = workload
   const current = keptRelease(workload, facts) ?? facts.current
   if (current === undefined || haltUpgradeOf(workload, current.rendered) !== undefined) return undefined
-  const previous = current.description === null ? undefined : parseStack(current.description)
+  const previous = current.description
   const [before, after] = [genesisOf(workload, previous, current.rendered), genesisOf(workload, stack, rendered)]
   const changesBefore = (end: RolloutEnd) => unscheduledChanges(before, after, end)
   if (changesBefore(never).length === 0) return undefined

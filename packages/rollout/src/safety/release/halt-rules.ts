@@ -1,7 +1,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import { CodedError, refusalOf } from '@windlass/errors/coded-error'
 import type { ComponentOf } from '@windlass/stack/component'
-import { parseStack, type Stack } from '@windlass/stack/stack'
+import type { Stack } from '@windlass/stack/stack'
+import { knownStack } from '@windlass/stack/stored-stack'
 import { mayUpgrade, undoesUpgrade } from '@windlass/stack/upgrades'
 import { ignoreDamage } from '@windlass/target/record-definition'
 import type { Target } from '@windlass/target/target'
@@ -75,7 +76,7 @@ export const upgradedProgramRule: StackRule = {
     for (const [name, wanted] of Object.entries(stack.components)) {
       if (wanted.kind !== 'chain' || wanted.facts === undefined) continue
       for (const { description, number } of releases) {
-        const chain = description === null ? undefined : parseStack(description).components[name]
+        const chain = description?.components[name]
         if (chain?.kind !== 'chain' || chain.upgrade === undefined) continue
         if (!undoesUpgrade(wanted, chain)) continue
         const message = `${name} would return to the program that release ${number} replaced at height ${chain.upgrade.height}.`
@@ -120,7 +121,7 @@ export const keepsPreparedUpgrade: ReleaseRule = {
     if (intent.kind !== 'rollback') return undefined
     const prepared = await readPreparedUpgrade({ records: target.records, signal }).catch(ignoreDamage)
     if (prepared === undefined || hasBegun(prepared, releases)) return undefined
-    if (fitsRelease(prepared, rendered) && mayUpgrade(parseStack(description), Object.keys(prepared.settings)))
+    if (fitsRelease(prepared, rendered) && mayUpgrade(knownStack(description), Object.keys(prepared.settings)))
       return undefined
     return wouldCancel(
       prepared,

@@ -1,7 +1,6 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { originalNameOf } from '@windlass/stack/former-name'
 import type { Stack } from '@windlass/stack/stack'
-import { storedStack } from '@windlass/stack/stored-stack'
 import { lastVoteHint, unguardedSigners, type VotingNodes, votingNodes } from '@windlass/stack/unguarded-signers'
 import { latestRelease } from '../../records/history.ts'
 import type { StackRule } from './release-facts.ts'
@@ -10,10 +9,10 @@ import type { StackRule } from './release-facts.ts'
 export const lastVoteRule: StackRule = {
   exempts: ['rollback', 'halt'],
   riskOf({ stack, releases }) {
-    const description = latestRelease(releases)?.description
+    const latest = latestRelease(releases)
     // A release that was recovered from the running state does not say which signers it has.
-    if (description === null) return undefined
-    const deployed = storedStack(description)
+    if (latest && latest.description === undefined) return undefined
+    const deployed = latest?.description ?? { components: {} }
     const known = votingNodes(deployed).map((nodes) => idOf(deployed, nodes))
     const signer = unguardedSigners(stack).find((nodes) => !known.includes(idOf(stack, nodes)))
     if (signer === undefined) return undefined

@@ -1,6 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { forgottenName } from '@windlass/stack/former-name'
-import { parseStack, stackSchema } from '@windlass/stack/stack'
 import type { Rendered } from '@windlass/target/resource'
 import { latestRelease } from '../../records/history.ts'
 import type { StackRule } from './release-facts.ts'
@@ -9,7 +8,7 @@ import type { StackRule } from './release-facts.ts'
 export const renameRule: StackRule = {
   exempts: ['rollback'],
   riskOf({ stack, releases, rendered, current }) {
-    const latest = stackSchema.safeParse(latestRelease(releases)?.description).data
+    const latest = latestRelease(releases)?.description
     const forgotten = latest?.name === stack.name ? forgottenName(stack, latest) : undefined
     if (forgotten !== undefined) {
       const { name, continued, original } = forgotten
@@ -54,8 +53,8 @@ function renamedAndChanged(
 export const sameStackRule: StackRule = {
   exempts: ['rollback'],
   riskOf({ stack, current }) {
-    if (current === undefined || current.description === null) return undefined
-    const running = parseStack(current.description)
+    if (current?.description === undefined) return undefined
+    const running = current.description
     if (running.name === stack.name) return undefined
     return new CodedError('WINDLASS_OTHER_STACK', `The stack ${running.name} is running here, not ${stack.name}.`, {
       hint: 'Stop it with `windlass down` first, or choose another directory for this one with --home.',

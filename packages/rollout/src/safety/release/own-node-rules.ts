@@ -8,7 +8,7 @@ import { cliqueForkGapOf } from '@windlass/stack/fork-gap'
 import { valueAt } from '@windlass/stack/path'
 import { outsidePeersOf, peersOfVariable, peersVariable } from '@windlass/stack/peers'
 import type { Stack } from '@windlass/stack/stack'
-import { storedStack } from '@windlass/stack/stored-stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import { isWithoutData } from '../read-situation.ts'
 import type { StackRule } from './release-facts.ts'
 
@@ -69,7 +69,7 @@ export const unusedConsensus: StackRule = {
   exempts: ['rollback', 'halt'],
   riskOf({ stack, current }) {
     const warnings = ownChainsOf(stack).flatMap(([name, { genesis, consensus }]) => {
-      const before = storedStack(current?.description).components[name]?.consensus ?? consensus
+      const before = componentsIn(current?.description)[name]?.consensus ?? consensus
       if (genesis === undefined || isDeepStrictEqual(before, consensus)) return []
       return `The change of ${name}.consensus has no effect, because the chain follows its \`genesis\`. For its gas limit, set \`targetGasLimit\`.`
     })

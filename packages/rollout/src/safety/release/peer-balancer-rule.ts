@@ -1,6 +1,5 @@
 import { CodedError } from '@windlass/errors/coded-error'
-import { nameIn } from '@windlass/stack/former-name'
-import { storedStack } from '@windlass/stack/stored-stack'
+import { nameIn, namesIn } from '@windlass/stack/former-name'
 import { isKind, objectName } from '@windlass/target/resource-id'
 import type { StackRule } from './release-facts.ts'
 
@@ -8,7 +7,7 @@ import type { StackRule } from './release-facts.ts'
 export const peerBalancerRule: StackRule = {
   exempts: ['rollback', 'halt'],
   riskOf({ stack, current, observation }) {
-    const running = storedStack(current?.description)
+    const running = namesIn(current?.description)
     for (const [name, chain] of Object.entries(stack.components)) {
       if (chain.kind !== 'chain' || chain.loadBalancers.p2p !== undefined) continue
       const names = [name, nameIn(running, stack, name)]

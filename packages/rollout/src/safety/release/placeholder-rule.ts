@@ -1,7 +1,7 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import { mayFail } from '@windlass/errors/may-fail'
 import { containsPlaceholder } from '@windlass/stack/placeholder'
-import { type Stack, stackSchema } from '@windlass/stack/stack'
+import type { Stack } from '@windlass/stack/stack'
 import type { FoundSecretKey, SecretQuery } from '@windlass/target/release-queries'
 import type { Rendered } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
@@ -62,7 +62,7 @@ export async function checkStoresFirst(
   const { changeContext, plan, consents, isDryRun } = facts
   const { target } = changeContext
   if (!target.cluster || isDryRun || plan.intent.kind === 'rollback' || consents.has('placeholders')) return
-  const stack = stackSchema.safeParse(facts.description).data
+  const stack = facts.description
   if (stack?.tier !== 'production') return
   const { keys, unread } = await target.cluster.previewSecretKeys(queryOf({ ...facts, ...changeContext }))
   const found = judged(keys, stack.tier)

@@ -11,7 +11,7 @@ import type { ChangeFacts, Rule } from '../apply-rules.ts'
 export interface ReleaseFacts extends ChangeFacts {
   readonly plan: Plan
   readonly rendered: Rendered
-  readonly description: unknown
+  readonly description: Stack | undefined
   readonly observation: Observation
   /** The recent history, oldest first. */
   readonly releases: readonly Release[]

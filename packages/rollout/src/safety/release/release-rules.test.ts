@@ -53,10 +53,3 @@ test.each([
   expect(await verifyRelease(changeContext)).toMatchObject({ release: { status: 'deployed' } })
   expect(world.observe().resources).toHaveLength(left)
 })
-
-test('a release whose stack cannot be read is not verified', async () => {
-  const result = await simulate().deploy(first, { description: { ...stackOf({}), ofLaterVersion: true } })
-  expect(result).toMatchObject({
-    verdict: { unverified: [{ what: expect.stringContaining('could not check the settings') }] },
-  })
-})

@@ -1,4 +1,3 @@
-import { stackSchema } from '@windlass/stack/stack'
 import type { Plan, ReleasePurpose } from '../../plan/plan.ts'
 import { type Rule, withFacts } from '../apply-rules.ts'
 import { switchOutlasts } from '../keys/client-switch.ts'
@@ -82,25 +81,16 @@ const targetRules: readonly ReleaseRule[] = [
   backupsCanRun,
 ]
 
-/** Reports that the `stackRules` could not run. A refusal would block the rollback to a release of a newer Windlass. */
-const unreadableStack: Rule<Plan> = {
-  riskOf() {
-    const what = 'Windlass could not check the settings of this release, because it cannot read its stored stack file'
-    return { unverified: [{ what, command: 'windlass deploy', kind: 'unread-stack' }] }
-  },
-}
-
 /** Returns the rules that a release must pass, in the order of their refusals. */
 export function releaseRules(facts: Omit<ReleaseFacts, 'plan'>, { kind }: ReleasePurpose): readonly Rule<Plan>[] {
   const forward = facts.dueUpgrade ? 'halt' : 'deploy'
   const occasion: Occasion = kind === 'rollback' ? kind : forward
   const applies = ({ exempts }: StackRule) => !exempts?.includes(occasion)
-  const stack = stackSchema.safeParse(facts.description).data
   // A release that was recovered from the running state has no settings to check.
-  const withoutStack = facts.description === null ? [] : [unreadableStack]
+  const stack = facts.description
   return [
     ...withFacts(historyRules.filter(applies), facts),
-    ...(stack ? withFacts(stackRules.filter(applies), { ...facts, stack }) : withoutStack),
+    ...(stack ? withFacts(stackRules.filter(applies), { ...facts, stack }) : []),
     ...withFacts(targetRules.filter(applies), facts),
   ]
 }

@@ -28,10 +28,10 @@ export async function retroactiveChange<Change extends RuleChange>(
 ): Promise<{ readonly change: Change; readonly head: number | undefined } | undefined> {
   const previous = current ?? latestRelease(releases)
   // The rules of a release that was recovered after the loss of the history are unknown.
-  if (previous === undefined || previous.description === null) return undefined
+  if (previous?.description === undefined) return undefined
   const changes = changesFrom(previous)
   const sinceBegun = unfinishedReleases(releases)
-    .filter(({ intent, description }) => intent.kind !== 'remove' && description !== null)
+    .filter(({ intent, description }) => intent.kind !== 'remove' && description !== undefined)
     .flatMap(changesFrom)
   if (changes.length + sinceBegun.length === 0) return undefined
   const seen = await chains()

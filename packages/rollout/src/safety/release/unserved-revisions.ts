@@ -24,7 +24,8 @@ export function unservedRevisions(target: Rendered, later: Rendered, { resources
 export const targetHasServed: ReleaseRule = {
   exempts: ['deploy', 'halt'],
   riskOf({ rendered, description, current, observation }) {
-    const ids = description === null && current ? [...unservedRevisions(rendered, current.rendered, observation)] : []
+    const ids =
+      description === undefined && current ? [...unservedRevisions(rendered, current.rendered, observation)] : []
     if (ids.length === 0) return undefined
     return new CodedError(
       'ROLLOUT_NO_DESTINATION',

@@ -2,6 +2,7 @@ import { mayFail } from '@windlass/errors/may-fail'
 import { answeringNodes } from '@windlass/facts/chain-facts'
 import { contradictedBlocksIn } from '@windlass/interfaces/block-removal'
 import { ownForkChanges } from '@windlass/stack/fork-changes'
+import type { Stack } from '@windlass/stack/stack'
 import { givenNameOf } from '@windlass/target/object-traits'
 import type { ObservedResource } from '@windlass/target/observation'
 import type { Workload } from '@windlass/target/resource'
@@ -124,7 +125,7 @@ async function chainPastNewFork(run: VerifiedRun): Promise<string | undefined> {
 async function isPastNewFork(run: VerifiedRun, workload: Workload): Promise<boolean> {
   const { target, clock, plan, wayBack, unfinished = [], lost: signal = run.signal } = run
   const { component, resource } = workload
-  const changesSince = (description: unknown) => ownForkChanges(component, description, descriptionOf(run))
+  const changesSince = (description: Stack | undefined) => ownForkChanges(component, description, descriptionOf(run))
   const changes = changesSince(wayBack?.destination?.description)
   if (!changes?.length) return false
   const context = { target, clock, signal }

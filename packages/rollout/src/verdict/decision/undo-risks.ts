@@ -1,6 +1,6 @@
 import { maySign } from '@windlass/interfaces/signing'
 import { isStoreImage } from '@windlass/stack/database-images'
-import { storedStack } from '@windlass/stack/stored-stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import { holdersOf } from '@windlass/target/holders-of'
 import { choosesProgram } from '@windlass/target/object-fields'
 import { serviceSelects } from '@windlass/target/object-traits'
@@ -23,7 +23,7 @@ import { type DescribedRun, descriptionOf, reachOf } from '../verified-run.ts'
 export function undoRisks(run: DescribedRun, migrations: readonly Migration[], failing?: Backend): UndoRisks {
   const { rendered } = run.plan
   const release = { rendered, description: descriptionOf(run) }
-  const components = storedStack(release.description).components
+  const components = componentsIn(release.description)
   const migrators = migratorsOf(release)
   const holders = holdersOf(release)
   const { operations } = reachOf(run)

@@ -1,6 +1,6 @@
 import { mayFail } from '@windlass/errors/may-fail'
 import type { Unverified } from '@windlass/facts/gate-state'
-import { storedStack } from '@windlass/stack/stored-stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import { digestOf } from '@windlass/target/canonical-json'
 import { type DatabaseIdentity, databaseIdentitySchema } from '@windlass/target/database-identity'
 import { holdersOf } from '@windlass/target/holders-of'
@@ -210,7 +210,7 @@ function possibleDatabases(run: VerifiedRun): readonly Resource[] {
     .filter(({ id }) => !isJobWorkload(rendered, id) && operations.some(({ resource }) => resource === id))
     .filter(
       ({ component, body }) =>
-        storedStack(description).components[component]?.kind === 'database' ||
+        componentsIn(description)[component]?.kind === 'database' ||
         /postgres|postgis|pgvector|timescale|pgdata/i.test(JSON.stringify(body)),
     )
   if (candidates.length === 0) return []

@@ -7,9 +7,10 @@ import { goodBody, simulatedResource } from '../../../testing/simulated-body.ts'
 import { stackOf, workload } from '../../../testing/simulated-release.ts'
 import { simulate } from '../../../testing/simulation.ts'
 import { breakingMigrationOf } from '../../records/breaking-migration.ts'
-import { breakingMigrationRemark, withFailedCheckLines } from '../../records/released-sentences.ts'
 import { rollbackDestination } from '../../records/rollback-destination.ts'
 import type { RolloutEvent } from '../../run/rollout-event.ts'
+
+const needsEarlierData = expect.stringContaining('a rollback needs the earlier data too')
 
 interface Call {
   readonly version: number
@@ -216,7 +217,7 @@ test.each([
 })
 
 test.each([
-  [500, [breakingMigrationRemark]],
+  [500, [needsEarlierData]],
   ['hangs', []],
 ] as const)('only errors record that the old version fails on migrated data: %s', async (response, remarks) => {
   const statusOf = ({ version, schema }: Call) => (version === 1 && schema === 2 ? response : 200)
@@ -253,11 +254,9 @@ test.each([
   async (schema, result) => {
     const api = await checkedApi(() => 200, { version: 1, schema: 1 })
     for (const version of [2, 3]) await api.deploy({ version, schema })
-    const paragraph = withFailedCheckLines(undefined, [
-      { name: '/items of api', what: 'it answers 503', isInherited: false },
-    ])
+    const failedChecks = [{ name: '/items of api', what: 'it answers 503', isInherited: false }]
     const releases = (await api.releases()).map((release) =>
-      release.number === 2 ? { ...release, paragraph } : release,
+      release.number === 2 ? { ...release, failedChecks } : release,
     )
     const choose = () => rollbackDestination({ releases }).number
     if (typeof result === 'string') expect(choose).toThrow(result)
@@ -299,7 +298,7 @@ test('a migration is not blamed for an old version that failed before it', async
 
 test.each([
   ['database', []],
-  ['schema', [breakingMigrationRemark]],
+  ['schema', [needsEarlierData]],
 ] as const)(
   'if a release changes both database and schema, the old version fails for the %s',
   async (cause, remarks) => {
@@ -315,13 +314,13 @@ test('a migration that breaks the old version is recorded although the release e
     schema: 1,
   })
   expect(await deploy({ version: 2, schema: 2, path: '/items/new' })).toMatchObject({
-    remarks: [breakingMigrationRemark],
+    remarks: [needsEarlierData],
   })
 })
 
 test.each([
   [1, []],
-  [2, [breakingMigrationRemark]],
+  [2, [needsEarlierData]],
 ])('after an unfinished release, only the old replicas show whether schema %i breaks them', async (schema, remarks) => {
   const settings = { migrates: true }
   const statusOf = (call: Call) => (call.version === 1 && call.schema === 2 ? 500 : hasTypo(call))
@@ -344,7 +343,7 @@ test('a deploy that resumes after its migration records that the old version fai
     schema: 1,
   })
   expect(await deploy({ version: 2, schema: 2, interruptedAfter: 'migrate' })).toMatchObject({ state: 'interrupted' })
-  expect(await deploy({ version: 2, schema: 2 })).toMatchObject({ remarks: [breakingMigrationRemark] })
+  expect(await deploy({ version: 2, schema: 2 })).toMatchObject({ remarks: [needsEarlierData] })
 })
 
 test('a migration that an interrupted deploy had only planned is not blamed for its new database', async () => {

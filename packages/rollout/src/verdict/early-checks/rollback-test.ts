@@ -1,5 +1,5 @@
 import { withDeadline } from '@windlass/facts/clock'
-import { storedStack } from '@windlass/stack/stored-stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import type { Resource } from '@windlass/target/resource'
 import { chainGateOf } from '../../plan/chain-gate.ts'
 import type { ReplicaRequest } from '../../routes/replica-requests.ts'
@@ -29,7 +29,7 @@ export async function isWorthTesting(
   workload: Resource,
   tests: readonly ReplicaRequest[],
 ): Promise<boolean> {
-  const { kind = '' } = storedStack(descriptionOf(run)).components[workload.component] ?? {}
+  const { kind = '' } = componentsIn(descriptionOf(run))[workload.component] ?? {}
   const isNode = chainGateOf(run.plan.rendered.workloads.find(({ resource }) => resource === workload.id))
   if (!['service', 'chart', 'manifests'].includes(kind) || isNode || tests.length === 0) return false
   const task = (signal: AbortSignal) => runningVersionWorks({ ...run, signal }, workload, tests)

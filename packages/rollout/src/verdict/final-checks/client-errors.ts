@@ -1,7 +1,7 @@
 import type { ClientResponse } from '@windlass/target/ingress-route'
 import { hasSpareReplica } from '@windlass/target/process-set'
 import { migratorsOf } from '../../plan/data/may-migrate.ts'
-import { readVerdicts } from '../../records/verdicts.ts'
+import { verdictOf } from '../../records/verdicts.ts'
 import { type ClientErrors, clientErrorsText } from '../../routes/measurement.ts'
 import { hasIngress } from '../../routes/test-request.ts'
 import { hasRisen } from '../../traffic/compare-versions.ts'
@@ -112,10 +112,10 @@ function runsMigration(run: VerifiedRun, components: readonly string[]): boolean
 
 /** Returns the counts of each backend before the change. After a rise that is still open, they are those from before that rise. */
 async function usualCounts(run: VerifiedRun): Promise<ReadonlyMap<string, ClientErrors['before']>> {
-  const { target, clock, signal, previous = run.release } = run
+  const { clock, previous = run.release } = run
   // An earlier release may have had errors that the running one has not.
   const responses = await responsesSince(run, Math.max(clock.nowMs() - comparedMs, previous?.finishedAtMs ?? 0))
-  const verdict = previous && (await readVerdicts({ records: target.records, signal }))(previous)
+  const verdict = previous && verdictOf(previous)
   const risen = (verdict?.testRequests?.clients ?? []).filter(({ backend }) =>
     verdict?.unverified.some(({ kind, subject }) => kind === 'client-errors' && subject === backend),
   )

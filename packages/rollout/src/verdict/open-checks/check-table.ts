@@ -338,13 +338,6 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
     isSettled: () => false,
     isCheckableByHand: true,
   },
-  'unread-stack': {
-    lifetime: 'event',
-    subject: 'release',
-    meaning: 'The stored stack file of a release could not be read',
-    next: '`windlass deploy`',
-    isSettled: (_check, { run }) => run?.stage === 'release',
-  },
   unserved: {
     lifetime: 'event',
     subject: 'component',

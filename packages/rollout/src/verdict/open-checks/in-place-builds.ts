@@ -1,14 +1,13 @@
 import type { Unverified } from '@windlass/facts/gate-state'
 import { outputNamesOf } from '@windlass/stack/job-outputs'
-import { type Stack, stackSchema } from '@windlass/stack/stack'
-import type { DescribedRelease } from '@windlass/target/holders-of'
+import type { Stack } from '@windlass/stack/stack'
 import { isJobWorkload, type Rendered, type Resource } from '@windlass/target/resource'
 import { processBody } from '@windlass/target/resource-body'
 import type { AnyOperation } from '../../plan/action-operation.ts'
 import { effectiveDeclaration, migratorsOf } from '../../plan/data/may-migrate.ts'
 import { readActions } from '../../records/action-history.ts'
 import { readHistory } from '../../records/history.ts'
-import type { Release } from '../../records/release.ts'
+import type { DescribedRelease, Release } from '../../records/release.ts'
 import type { TargetAccess } from '../../store/target-context.ts'
 
 /* A program without `prepare` reads its build output in the user's directory, which no release stores. */
@@ -37,7 +36,7 @@ export async function unverifiedBuilds(context: TargetAccess, rendered: Rendered
   const found: Unverified[] = []
   for (const service of inPlace) {
     const deployed = releases.findLast((release) => hasVersion(release.rendered, service))
-    const stack = stackSchema.safeParse(deployed?.description).data
+    const stack = deployed?.description
     if (stack?.components[service.component]?.kind !== 'service') continue
     const current = releases.findLast(({ intent }) => intent.kind === 'deploy')
     const builds = buildJobsOf(service, { rendered, description: stack }, current)

@@ -4,7 +4,6 @@ import type { Unverified } from '@windlass/facts/gate-state'
 import { callRpc } from '@windlass/facts/replica-call'
 import { speaksEthereum } from '@windlass/stack/custom-chain'
 import { usedOutputs } from '@windlass/stack/job-outputs'
-import { stackSchema } from '@windlass/stack/stack'
 import { chainsOf } from '../../findings/observe-chains.ts'
 import { type KnownContract, readKnownContracts, writeKnownContracts } from '../../records/known-contracts.ts'
 import { readPublicOutputs } from '../../records/public-outputs.ts'
@@ -111,7 +110,7 @@ async function queryOutputs(now: CheckContext): Promise<readonly (AddressOutput 
 /** Lists the addresses that jobs have written last, and those that the release passes to other components. */
 async function addressOutputs({ target, release, signal }: CheckContext): Promise<readonly AddressOutput[]> {
   const latest = await readPublicOutputs(target, release, signal)
-  const stack = latest && stackSchema.safeParse(release.description).data
+  const stack = latest && release.description
   if (latest === undefined || stack === undefined) return []
   const used = Object.values(stack.components).flatMap(usedOutputs)
   return Object.entries(latest).flatMap(([job, values]) => {

@@ -1,7 +1,7 @@
 import type { Unverified } from '@windlass/facts/gate-state'
 import type { GateSpec } from '@windlass/interfaces/gate-spec'
 import { valueAt } from '@windlass/stack/path'
-import { hasChecks, storedStack } from '@windlass/stack/stored-stack'
+import { componentsIn, hasChecks } from '@windlass/stack/stored-stack'
 import type { ObservedResource } from '@windlass/target/observation'
 import { isAllStopped } from '../../plan/replica-state.ts'
 import { isResolvedByRestart } from '../../plan/unverified.ts'
@@ -31,7 +31,7 @@ export function hasPassed(gate: GateSpec['kind']): EventLifetime['isSettled'] {
 
 /** Whether a validator has `signing: false`, so that no attestation is wanted any more. */
 export function hasNoDuties({ subject = '' }: Unverified, { release }: CheckContext): boolean {
-  return valueAt(storedStack(release.description).components[subject], ['signing']) === false
+  return valueAt(componentsIn(release.description)[subject], ['signing']) === false
 }
 
 function isReady(check: Unverified, now: CheckContext): boolean {
@@ -170,7 +170,7 @@ export function isDeployedAgain({ subject }: Unverified, { run }: CheckContext):
 /** Whether a component has got a check or been deployed again, or a store that it needs has just got the data of a backup. */
 export function endsDoubtAboutData(check: Unverified, now: CheckContext): boolean {
   const needs = now.release.rendered.resources.flatMap((one) => (one.component === check.subject ? one.needs : []))
-  const component = storedStack(now.release.description).components[check.subject ?? '']
+  const component = componentsIn(now.release.description)[check.subject ?? '']
   return (
     hasChecks(component) ||
     isDeployedAgain(check, now) ||

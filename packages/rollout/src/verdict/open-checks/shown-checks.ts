@@ -6,7 +6,7 @@ import { isRisk } from '../../plan/unverified.ts'
 import { brokenOffRelease, expectedRelease } from '../../records/history.ts'
 import { checkTable } from './check-table.ts'
 import { openChecks } from './open-checks.ts'
-import { readStoredChecks } from './stored-checks.ts'
+import { storedChecks } from './stored-checks.ts'
 
 const defaultWithinMs = 6_000
 
@@ -23,7 +23,7 @@ export async function openChecksIn(
   let stored: readonly Unverified[] = snapshot.unverified ?? []
   const task = async (limited: AbortSignal) => {
     const context = { target, clock, signal: limited }
-    stored = [...(await readStoredChecks(context, release)), ...stored]
+    stored = [...storedChecks(release), ...stored]
     return openChecks({ ...context, release, observation, snapshot, isQuick }, stored)
   }
   const result = await withDeadline({ clock, ms: Math.min(withinMs, defaultWithinMs), signal, task })

@@ -1,34 +1,34 @@
-import { mayFail } from '@windlass/errors/may-fail'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { canonicalJson } from '@windlass/target/canonical-json'
-import { unrecordedVerdict } from '../../records/conversions/unrecorded-verdict.ts'
 import { clientFailuresOf } from '../../records/failed-checks.ts'
 import { withHarmsOf, withoutHarm } from '../../records/harm.ts'
-import { expectedRelease, readUsableReleases } from '../../records/history.ts'
+import { expectedRelease, readUsableReleases, rereadRelease, writeRelease } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
 import { type Verdict, verified, withUnverifiedChecks } from '../../records/verdict-schema.ts'
-import { readVerdicts, writeVerdict } from '../../records/verdicts.ts'
+import { verdictOf } from '../../records/verdicts.ts'
 import type { TargetAccess } from '../../store/target-context.ts'
 import { checkTable } from './check-table.ts'
 
-/* The verdict of the running release stores the open checks, so `history` and Windlass 0.4.0 and earlier show them too. */
+/* The verdict of the running release stores the open checks. */
 
 export function isRemark({ kind }: Unverified): boolean {
   return checkTable[kind].lifetime === 'remark'
 }
 
-/** Reads the checks that were open after the last command. If the verdicts cannot be read, the release has their texts. */
-export async function readStoredChecks(
-  { target, signal }: TargetAccess,
-  release: Release | undefined,
-): Promise<readonly Unverified[]> {
+/** Lists the checks that were open after the last command. */
+export function storedChecks(release: Release | undefined): readonly Unverified[] {
   if (release === undefined) return []
-  const verdictOf = await readVerdicts({ records: target.records, signal }).catch(
-    mayFail({ fallback: unrecordedVerdict }),
-  )
   return (verdictOf(release)?.unverified ?? [])
     .filter((check) => !isRemark(check))
     .map((check) => ({ ...check, sinceMs: check.sinceMs ?? release.finishedAtMs }))
+}
+
+/** Lists the checks that are open now, for a release that was read before this command had the lock. */
+export async function readStoredChecks(
+  { target, signal }: TargetAccess,
+  release: Release,
+): Promise<readonly Unverified[]> {
+  return storedChecks((await rereadRelease({ records: target.records, signal }, release)) ?? release)
 }
 
 /** Replaces the open checks of the running release, and keeps its own remarks. The caller holds the lock. */
@@ -37,13 +37,14 @@ export async function storeChecks(
   release: Release,
   open: readonly Unverified[],
 ): Promise<void> {
-  if (release.status !== 'deployed' && release.status !== 'applied') return
   const stored = { records: target.records, signal }
-  const verdict = (await readVerdicts(stored))(release)
-  if (verdict === undefined) return
-  const updated = withOpenChecks(verdict, release, open)
-  if (canonicalJson(updated.unverified) !== canonicalJson(verdict.unverified))
-    await writeVerdict(stored, release, updated)
+  const latest = await rereadRelease(stored, release)
+  if (latest?.status !== 'deployed' && latest?.status !== 'applied') return
+  const earlier = verdictOf(latest)
+  if (earlier === undefined) return
+  const verdict = withOpenChecks(earlier, latest, open)
+  if (canonicalJson(verdict.unverified) !== canonicalJson(earlier.unverified))
+    await writeRelease({ ...stored, release: { ...latest, verdict } })
 }
 
 /** Replaces the open checks in the verdict of a running release. Harm and the errors of its clients fail it only while their check is open. */
@@ -63,5 +64,5 @@ export async function addRunningChecks(context: TargetAccess, checks: readonly U
   if (checks.every(isRemark)) return
   const { releases } = await readUsableReleases({ records: context.target.records, signal: context.signal })
   const running = expectedRelease(releases)
-  if (running) await storeChecks(context, running, [...(await readStoredChecks(context, running)), ...checks])
+  if (running) await storeChecks(context, running, [...storedChecks(running), ...checks])
 }

@@ -7,8 +7,7 @@ import { revertedKeyWarnings } from '../../plan/release/reverted-secrets.ts'
 import { isResolvedByRestart } from '../../plan/unverified.ts'
 import { writeRelease } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
-import { verified, withUnverifiedChecks } from '../../records/verdict-schema.ts'
-import { readVerdicts, writeVerdict } from '../../records/verdicts.ts'
+import { plainVerdict } from '../../records/verdicts.ts'
 import { rolledBackFromMs, settingsOfFailedRelease, unusedChanges } from './unused-changes.ts'
 
 test('pods from before the releases that a rollback takes back have its settings, unless they had missed those too', async () => {
@@ -22,7 +21,9 @@ test('pods from before the releases that a rollback takes back have its settings
 
   const release = {
     ...first,
-    paragraph: 'not verified: ConfigMap settings has changed since the start of api-0; run `windlass restart api`',
+    verdict: plainVerdict('deployed', [
+      { what: 'api-0 is older', command: 'windlass restart api', kind: 'unread-settings' },
+    ]),
   }
   await writeRelease({ records: context.target.records, signal: context.signal, release })
   expect(await rolledBackFromMs(rollback, context)).toBe(Number.NEGATIVE_INFINITY)
@@ -90,17 +91,6 @@ test('the advice to restart holds only for a pod that is older than the release'
       isResolvedByRestart({ ...unverifiedCheck, what: 'noise' }, observation, releaseMs),
     )
   expect([resolvedFor(10), resolvedFor(1)]).toEqual([[false], [true]])
-})
-
-test('a verdict that an earlier version has stored gets its pods from its words', async () => {
-  const { deploy, releases, target } = simulate()
-  await deploy(quorumRelease({ version: 1 }))
-  const [release] = (await releases()) as [Release]
-  const what = 'ConfigMap settings has changed since the start of api-0, api-1'
-  const stored = { records: target.records, signal: new AbortController().signal }
-  const former = withUnverifiedChecks(verified, [{ what, command: 'windlass restart api', kind: 'unread-settings' }])
-  await writeVerdict(stored, release, former)
-  expect((await readVerdicts(stored))(release)?.unverified).toMatchObject([{ pods: ['api-0', 'api-1'] }])
 })
 
 test('a rollback names the keys that it reverts', () => {

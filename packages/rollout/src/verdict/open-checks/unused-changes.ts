@@ -14,7 +14,7 @@ import { isAllStopped } from '../../plan/replica-state.ts'
 import { isScaledToZero, leftAtZero, workloadsOf } from '../../plan/workloads.ts'
 import { readHistory } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
-import { readVerdicts } from '../../records/verdicts.ts'
+import { verdictOf } from '../../records/verdicts.ts'
 import type { TargetContext } from '../../store/target-context.ts'
 import { isJob } from '../replicas/new-replicas.ts'
 
@@ -157,7 +157,6 @@ export async function rolledBackFromMs(
   const never = Number.NEGATIVE_INFINITY
   if (intent.kind !== 'rollback' || !operations.some(changesValues)) return never
   const { releases } = await readHistory({ records: target.records, signal })
-  const verdictOf = await readVerdicts({ records: target.records, signal })
   const unverifiedChecks = releases
     .filter(({ number }) => number <= intent.to)
     .flatMap((one) => verdictOf(one)?.unverified ?? [])

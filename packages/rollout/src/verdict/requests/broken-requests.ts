@@ -1,5 +1,5 @@
 import { mayFail } from '@windlass/errors/may-fail'
-import { storedStack } from '@windlass/stack/stored-stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import { phases } from '@windlass/target/resource'
 import type { AnyOperation } from '../../plan/action-operation.ts'
 import { workloadsOf } from '../../plan/workloads.ts'
@@ -140,7 +140,7 @@ export class BrokenRequests {
 
   /** Lets the cures go ahead, together with what belongs to no component, such as the quota. */
   #postponement(cures: ReadonlySet<string>): Postponement {
-    const { components } = storedStack(descriptionOf(this.#options.run))
+    const components = componentsIn(descriptionOf(this.#options.run))
     return {
       mustWait: ({ component, phase }) =>
         !phases.some((one) => one === phase) || (component in components && !cures.has(component)),

@@ -1,5 +1,5 @@
 import { isStoreImage } from '@windlass/stack/database-images'
-import { storedStack } from '@windlass/stack/stored-stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import { serviceSelects } from '@windlass/target/object-traits'
 import { processBody } from '@windlass/target/resource-body'
 import { objectId } from '@windlass/target/resource-id'
@@ -27,7 +27,7 @@ export function untestedServices(run: DescribedRun, results: readonly CheckResul
     service !== undefined && workload.rollout === undefined
       ? serviceSelects(bodyOf(objectId('Service', service)), bodyOf(workload.resource))
       : component === workload.component
-  const { components } = storedStack(descriptionOf(run))
+  const components = componentsIn(descriptionOf(run))
   return (
     changedServices(run)
       // Windlass's own traffic generator has no clients.
@@ -42,7 +42,7 @@ export function untestedServices(run: DescribedRun, results: readonly CheckResul
 function isService({ component, resource: id, isJob, rollout }: ReleaseWorkload, run: DescribedRun): boolean {
   const resource = run.plan.rendered.resources.find((one) => one.id === id)
   if (resource === undefined || isJob || chainGateOf(rollout)) return false
-  const { kind } = storedStack(descriptionOf(run)).components[component] ?? {}
+  const { kind } = componentsIn(descriptionOf(run))[component] ?? {}
   if (kind === 'chart' || kind === 'manifests') return !podImagesOf(resource).some(isStoreImage)
   const container = processBody(resource.body).replicas?.[0]?.compose
   return container ? !isStoreImage(container.image) : kind === 'service'

@@ -1,4 +1,4 @@
-import { storedStack } from '@windlass/stack/stored-stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import { migratorsOf } from '../../plan/data/may-migrate.ts'
 import { workloadsOf } from '../../plan/workloads.ts'
 import type { AskedRoute } from '../../routes/send-request.ts'
@@ -55,7 +55,7 @@ export function reachAtBreakage({ sinceMs, reach, timeline }: Breakage): ChangeR
 /** Whether the change of a component may leave old versions unable to use their data, as a migration or a new password does. */
 function changesData(run: VerifiedRun, name: string): boolean {
   const release = { rendered: run.plan.rendered, description: descriptionOf(run) }
-  const { kind } = storedStack(release.description).components[name] ?? {}
+  const { kind } = componentsIn(release.description)[name] ?? {}
   const migrates = migratorsOf(release)
     .values()
     .some(({ resource }) => resource.component === name)
@@ -67,7 +67,7 @@ function changesData(run: VerifiedRun, name: string): boolean {
  * replaced at that moment, one that calls another is left out: its new version was tested against that one's old version. Pure.
  */
 export function lastChangedBefore(run: VerifiedRun, { asked, sinceMs, reach, timeline }: Breakage): readonly string[] {
-  const { components } = storedStack(descriptionOf(run))
+  const components = componentsIn(descriptionOf(run))
   const isProgram = (name: string) =>
     programKinds.includes(components[name]?.kind) &&
     workloadsOf(run.plan.rendered).some(({ component, isJob }) => component === name && !isJob)

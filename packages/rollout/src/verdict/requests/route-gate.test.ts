@@ -10,7 +10,6 @@ import { verifyRelease } from '../../intent/release/verify-release.ts'
 import { readHistory } from '../../records/history.ts'
 import { doubtfulReleaseWarnings, rollbackDestination } from '../../records/rollback-destination.ts'
 import { verdictLines } from '../../records/verdict-schema.ts'
-import { readVerdicts } from '../../records/verdicts.ts'
 
 const ingress = 'networking.k8s.io/v1/Ingress/entry'
 const answer = (status: number): RouteReply => ({ kind: 'answer', status, body: '' })
@@ -175,7 +174,7 @@ test('a rollback does not hold a late certificate against its destination', asyn
   const stored = { records: target.records, signal: new AbortController().signal }
   const { releases } = await readHistory(stored)
   const destination = rollbackDestination({ releases, number: 1 })
-  expect(doubtfulReleaseWarnings(releases, destination, await readVerdicts(stored))).toEqual([])
+  expect(doubtfulReleaseWarnings(releases, destination)).toEqual([])
 })
 
 test('a deploy with nothing to do no longer doubts a certificate that has arrived', async () => {

@@ -194,7 +194,12 @@ export function unverifiedRoutes(routes: readonly AskedRoute[]): readonly Unveri
       return { what, command: `windlass verify --checked ${subject}`, kind: 'route', subject }
     }
     if (['answers', 'silent', 'unseen', 'skipped', 'unserved'].includes(state)) return []
-    return { what: facts, command: 'windlass verify', kind: 'route' }
+    return {
+      what: facts,
+      command: 'windlass verify',
+      kind: 'route',
+      awaitsCertificate: state === 'certificate-ordered' || undefined,
+    }
   })
 }
 

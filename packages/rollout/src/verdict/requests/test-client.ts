@@ -1,5 +1,6 @@
 import { mayFail } from '@windlass/errors/may-fail'
-import { storedStack } from '@windlass/stack/stored-stack'
+import type { Stack } from '@windlass/stack/stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import type { Observation } from '@windlass/target/observation'
 import type { RunnablePlan } from '../../plan/action-operation.ts'
 import { isFailure, type RouteHistory, withHistory } from '../../routes/route-history.ts'
@@ -11,7 +12,7 @@ import type { TargetContext } from '../../store/target-context.ts'
 
 interface TestClientOptions extends TargetContext {
   readonly plan: RunnablePlan
-  readonly description: unknown
+  readonly description: Stack | undefined
   readonly before: Observation
   readonly tests: readonly TestRequest[]
   readonly history: RouteHistory
@@ -26,8 +27,8 @@ const mostRequestsPerSecond = 10
 const rateLimitShare = 0.25
 
 /** Returns the least time in which each of these requests may be sent once. */
-export function leastRoundMs(tests: readonly TestSubject[], description: unknown): number {
-  const limits = Object.entries(storedStack(description).components).flatMap(([name, component]): number[] => {
+export function leastRoundMs(tests: readonly TestSubject[], description: Stack | undefined): number {
+  const limits = Object.entries(componentsIn(description)).flatMap(([name, component]): number[] => {
     const { host, rateLimitPerSecond, config = {} } = component
     const isOnPath = tests.some(({ route, backends }) => backends.includes(name) || (route && route.host === host))
     const limit = rateLimitPerSecond ?? Number('rateLimitPerSecond' in config ? config['rateLimitPerSecond'] : 0)

@@ -8,7 +8,7 @@ import { change } from '../../change/change.ts'
 import { verifyRelease } from '../../intent/release/verify-release.ts'
 import { startIntent, stopIntent } from '../../intent/replica-intents.ts'
 import { expectedRelease, readRecentReleases } from '../../records/history.ts'
-import { readVerdicts } from '../../records/verdicts.ts'
+import { verdictOf } from '../../records/verdicts.ts'
 import { measurementLines } from '../../routes/measurement.ts'
 
 const lineOf = (result: object) => measurementLines(Object(result).verdict.testRequests).join()
@@ -109,7 +109,7 @@ test('harm fails only the change that has caused it, and only while it lasts', a
   const stored = async () => {
     const records = { records: context.target.records, signal: context.signal }
     const release = expectedRelease(await readRecentReleases(records))
-    return release && (await readVerdicts(records))(release)
+    return release && verdictOf(release)
   }
   const result = await deploy(2)
   expect(result).toMatchObject(harmed('answers 503'))

@@ -5,7 +5,6 @@ import { change } from '@windlass/rollout/change'
 import { consentsOf } from '@windlass/rollout/consent'
 import { expectedRelease } from '@windlass/rollout/history'
 import { planNodeTask } from '@windlass/rollout/plan-restart'
-import { parseStack } from '@windlass/stack/stack'
 import type { ObservedReplica } from '@windlass/target/observation'
 import type { Rendered, Resource } from '@windlass/target/resource'
 import { type Execute, usageError } from '../../command.ts'
@@ -78,7 +77,7 @@ function chooseNode(kind: keyof typeof tasks, name: string, { releases, observat
   const release = expectedRelease(releases)
   const workload = release?.rendered.workloads.find((candidate) => candidate.component === component)
   const resource = release?.rendered.resources.find(({ id }) => id === workload?.resource)
-  const chain = release?.description ? parseStack(release.description).components[component] : undefined
+  const chain = release?.description?.components[component]
   const replicas = observation.resources.find(({ id }) => id === resource?.id)?.replicas ?? []
   const isOnly = ordinal === undefined && replicas.length === 1
   const replica = replicas.find((candidate) => isOnly || candidate.ordinal === ordinal)

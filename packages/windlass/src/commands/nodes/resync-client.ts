@@ -5,7 +5,8 @@ import { consentsOf } from '@windlass/rollout/consent'
 import type { FilesOf } from '@windlass/rollout/release-context'
 import { clientResyncIntent } from '@windlass/rollout/resync-client'
 import { nodeFilesOf } from '@windlass/stack/node-files'
-import { parseStack } from '@windlass/stack/stack'
+import type { Stack } from '@windlass/stack/stack'
+import { knownStack } from '@windlass/stack/stored-stack'
 import { type CommandContext, type CommandResult, done, usageError } from '../../command.ts'
 import { commandWords } from '../../load/command-words.ts'
 import { openRunningTarget } from '../../load/running-release.ts'
@@ -67,13 +68,12 @@ function resetIn({ operations }: RunnablePlan): AnyOperationOf<'reset-directory'
   return operations.find((operation) => operation.kind === 'reset-directory')
 }
 
-function ownNodes(description: unknown): FilesOf {
-  const stack = parseStack(description)
+function ownNodes(description: Stack | undefined): FilesOf {
+  const stack = knownStack(description)
   return (name) => nodeFilesOf(stack, name)
 }
 
-function nodesWithTwoClients(description: unknown): FilesOf {
-  const stack = description ? parseStack(description) : undefined
+function nodesWithTwoClients(stack: Stack | undefined): FilesOf {
   const names = Object.entries(stack?.components ?? {}).flatMap(([name, component]) =>
     component.kind === 'chain' && component.beacon ? name : [],
   )

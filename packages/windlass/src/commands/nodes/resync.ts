@@ -4,7 +4,7 @@ import { concernsLedger } from '@windlass/rollout/resync-client'
 import { type ResyncOutcome, resyncNode } from '@windlass/rollout/resync-node'
 import { verified, withUnverifiedChecks } from '@windlass/rollout/verdict-schema'
 import { nodeFilesOf } from '@windlass/stack/node-files'
-import { parseStack } from '@windlass/stack/stack'
+import type { Stack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, done } from '../../command.ts'
 import { commandWords } from '../../load/command-words.ts'
 import { openRunningTarget } from '../../load/running-release.ts'
@@ -49,8 +49,7 @@ async function isOfLedger(options: ResyncFlags, context: CommandContext): Promis
   )
 }
 
-function filesIn(description: unknown, { keep = [] }: ResyncFlags): FilesOf {
-  const stack = description ? parseStack(description) : undefined
+function filesIn(stack: Stack | undefined, { keep = [] }: ResyncFlags): FilesOf {
   return (component) => {
     const files = stack && nodeFilesOf(stack, component)
     return files && { ...files, own: [...files.own, ...keep], isListed: files.isListed || keep.length > 0 }

@@ -11,7 +11,7 @@ import type { DeployResult } from '@windlass/rollout/release-context'
 import { componentSchema } from '@windlass/stack/component'
 import { nameIn } from '@windlass/stack/former-name'
 import { jobsUsedBy, outputNamesOf, usedOutputs, withOutputs } from '@windlass/stack/job-outputs'
-import { parseStack, type Stack } from '@windlass/stack/stack'
+import type { Stack } from '@windlass/stack/stack'
 import type { Target } from '@windlass/target/target'
 import type { DeployOptions } from '../deploy-options.ts'
 import { deployStack } from '../deploy-stack.ts'
@@ -180,7 +180,7 @@ export class OutputStages {
     const signal = context.interruption.drain
     const present = only && (await readPresentRelease({ target, signal }, only))
     const release = present ?? expectedRelease(await readIntactReleases({ records: target.records, signal }))
-    return release?.description ? parseStack(release.description) : undefined
+    return release?.description
   }
 }
 
@@ -236,7 +236,7 @@ async function withWrittenOutputs(
   const outputs = { ...known }
   const signal = context.interruption.drain
   const latest = latestRelease(await readIntactReleases({ records: target.records, signal }))
-  const released = latest?.description ? parseStack(latest.description) : stack
+  const released = latest?.description ?? stack
   const runs = await readJobRuns(target.records, signal)
   for (const name of jobs) {
     const job = stack.components[name]

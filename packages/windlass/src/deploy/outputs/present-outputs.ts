@@ -3,7 +3,7 @@ import type { Release } from '@windlass/rollout/release'
 import type { DeployResult } from '@windlass/rollout/release-context'
 import { nameIn } from '@windlass/stack/former-name'
 import { outputNamesOf, usedOutputs } from '@windlass/stack/job-outputs'
-import { type Stack, stackSchema } from '@windlass/stack/stack'
+import type { Stack } from '@windlass/stack/stack'
 import type { Target } from '@windlass/target/target'
 
 /* The present outputs are those that the components of the latest release use. A job may have written others since. */
@@ -12,7 +12,7 @@ export type Outputs = NonNullable<Stack['outputs']>
 
 /** Returns the outputs that a release gives its components, under the names that the jobs have in `stack`. */
 export function outputsOfRelease(stack: Stack, release: Release | undefined): Outputs {
-  const recorded = stackSchema.safeParse(release?.description).data
+  const recorded = release?.description
   if (recorded === undefined) return {}
   return Object.fromEntries(
     Object.entries(recorded.outputs ?? {}).map(([job, values]) => [nameIn(stack, recorded, job) ?? job, values]),
@@ -43,7 +43,7 @@ export function pendingReplacements(stack: Stack, present: Outputs, written: Out
 
 /** Lists the outputs that a rollback from `latest` to `destination` replaces. */
 export function rollbackReplacements(latest: Release | undefined, destination: Release): readonly OutputReplacement[] {
-  const stack = stackSchema.safeParse(destination.description).data
+  const stack = destination.description
   if (stack?.outputs === undefined) return []
   return changedOutputs(stack, outputsOfRelease(stack, latest), stack.outputs).map(({ component, outputs }) => ({
     component,
@@ -66,7 +66,7 @@ export function withReplacements(result: DeployResult, replacements: readonly Ou
 export function settleOutputs(target: Target, result: DeployResult, jobs: readonly string[]): void {
   if (jobs.length === 0 || (result.state !== 'deployed' && result.state !== 'unchanged')) return
   const { release, verdict } = result
-  const outputs = stackSchema.safeParse(release.description).data?.outputs
+  const outputs = release.description?.outputs
   const lost = verdict.unverified.filter(({ kind }) => kind === 'lost-setup' || kind === 'lost-contract')
   for (const { component, resource } of release.rendered.workloads) {
     const values = outputs?.[component]

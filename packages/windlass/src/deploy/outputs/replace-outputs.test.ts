@@ -6,7 +6,7 @@ function ask(flags: object, answers: string[]) {
   const terminal = { ...recordedTerminal().terminal, ask: async () => answers.shift() }
   const context = { terminal, interruption: { drain: new AbortController().signal } }
   const target = { observe: async () => ({ resources: [] }), records: { read: async () => undefined } }
-  const release = { description: null, rendered: { resources: [], workloads: [] } }
+  const release = { description: undefined, rendered: { resources: [], workloads: [] } }
   const replaced = [{ component: 'contracts', outputs: ['address'], files: [], canKeep: true, warning: '' }]
   return choosesToKeep(replaced, release as never, { flags, target, context } as never)
 }

@@ -34,7 +34,7 @@ import type { DeployResult } from '@windlass/rollout/release-context'
 import { withUnverifiedChecks } from '@windlass/rollout/verdict-schema'
 import { lockedError, withLock } from '@windlass/rollout/with-lock'
 import type { Stack } from '@windlass/stack/stack'
-import { parseStack } from '@windlass/stack/stack'
+import { knownStack } from '@windlass/stack/stored-stack'
 import { digestOf } from '@windlass/target/canonical-json'
 import { usageError } from '../../command.ts'
 import { stackFileHere } from '../../load/stack-file.ts'
@@ -223,7 +223,7 @@ async function prepareUpgrade(options: DeployOptions, base: Release, upgrades: U
   const { target, context, command, flags } = options
   const signal = context.interruption.drain
   const names = Object.keys(upgrades)
-  const stack = withUpgrades(parseStack(base.description), upgrades)
+  const stack = withUpgrades(knownStack(base.description), upgrades)
   const height = preparableHeight(stack, upgrades)
   await requireAnsweringWatcher({ target, clock, signal }, watcherIn(stack) ?? '')
   // The watcher accepts no risk, so the plan must pass without any.
