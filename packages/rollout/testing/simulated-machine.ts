@@ -20,6 +20,8 @@ export interface MachineOptions {
   readonly replicas?: number
   readonly isCluster?: boolean
   readonly timeouts?: { readonly observeSeconds?: number; readonly patienceSeconds?: number } | undefined
+  /** The `--timeout` of the deploys. */
+  readonly timeoutMs?: number
   readonly hasProbe?: boolean
   /** Further settings of the API. */
   readonly settings?: object
@@ -117,7 +119,7 @@ export async function simulatedMachine(
 
   const deployVersion = (version: number) => {
     const { rendered, description } = releaseOf(version, { ...options, replicas, workers })
-    return simulation.deploy(rendered, { description, observe: { defaultMs: 20_000 } })
+    return simulation.deploy(rendered, { description, timeoutMs: options.timeoutMs, observe: { defaultMs: 20_000 } })
   }
   await deployVersion(1)
 

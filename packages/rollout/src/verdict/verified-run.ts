@@ -90,6 +90,16 @@ export function wrongResponsesMsOf(run: VerifiedRun): number {
   return patienceMsOf(run, (seconds ?? defaultPatienceSeconds) * 1000)
 }
 
+/** Returns the time until `--timeout` ends, which may be negative. The observation of the changed workloads does not count. */
+export function timeLeftMs(run: VerifiedRun): number {
+  const { plan, clock, timeoutMs = Number.POSITIVE_INFINITY, timedFromMs = clock.nowMs() } = run
+  const changed = plan.rendered.workloads.filter(({ resource }) =>
+    plan.operations.some((one) => one.resource === resource && one.kind !== 'gate'),
+  )
+  const observedMs = isObserved(run) ? changed.length * observeMsOf(run) : 0
+  return timedFromMs + timeoutMs + observedMs - clock.nowMs()
+}
+
 /** The hint for a failure that has outlasted {@link wrongResponsesMsOf}. */
 export const patienceHint =
   'If the new version only needs longer to answer correctly, raise `timeouts.patienceSeconds`.'

@@ -8,7 +8,7 @@ import { type CheckedService, checkedBalancers, whyBalancerFails } from '../../r
 import { patienceMsOf } from '../../run/deadlines.ts'
 import { routeDelayMs } from '../../run/network-waits.ts'
 import { roundMs } from '../requests/test-client.ts'
-import { descriptionOf, isDeploy, mayWait, reachOf, type VerifiedRun } from '../verified-run.ts'
+import { descriptionOf, isDeploy, mayWait, reachOf, timeLeftMs, type VerifiedRun } from '../verified-run.ts'
 import type { CheckResult, FinalCheck } from './final-check.ts'
 
 /** The plan waits this long for the first requests. An internal load balancer never responds, and must not delay every release. */
@@ -71,7 +71,7 @@ function balancersOf(run: VerifiedRun): readonly CheckedService[] {
 async function awaitResponse(run: VerifiedRun, balancer: CheckedService): Promise<CheckResult> {
   const { target, clock, signal, emit } = run
   const name = nameOf(balancer)
-  const limitMs = run.stage === 'release' ? patienceMsOf(run, patienceMs) : 0
+  const limitMs = run.stage === 'release' ? Math.min(patienceMsOf(run, patienceMs), timeLeftMs(run)) : 0
   const endMs = clock.nowMs() + limitMs
   for (let round = 0; ; round++) {
     const failure = await whyBalancerFails(run, balancer)
@@ -80,7 +80,7 @@ async function awaitResponse(run: VerifiedRun, balancer: CheckedService): Promis
     if (backend?.kind === 'scaled-to-zero') return { state: 'not-applicable', name }
     const detail = `${name} no longer responds: ${failure}`
     if (clock.nowMs() >= endMs) return resultOfLoss(run, balancer, detail)
-    const reason = `${detail}; waiting up to ${limitMs / 1_000} s for it to work`
+    const reason = `${detail}; waiting up to ${Math.ceil(limitMs / 1_000)} s for it to work`
     if (round === 1) emit({ type: 'route-progress', component: balancer.component, reason, atMs: clock.nowMs() })
     await clock.sleep({ ms: roundMs, signal })
   }

@@ -45,6 +45,16 @@ describe.each([false, true])('in a cluster: %s', (isCluster) => {
     expect(await deployAnswering(500, { isCluster }, 27_000)).toMatchObject({ result: { state: 'deployed' } })
   })
 
+  test('the time limit of the command ends the patience', async () => {
+    const timeouts = { patienceSeconds: 300, observeSeconds: 0 }
+    const respond = ({ version, path }: ApiCall) => (version === 2 && path === '/items' ? 500 : 200)
+    const machine = await simulatedMachine(respond, { isCluster, timeouts, timeoutMs: 40_000 })
+    expect(await machine.deploy()).toMatchObject({
+      result: { state: 'rolled-back' },
+      undoneAfterSeconds: within(39, 44),
+    })
+  })
+
   test('the patience counts from the first wrong response', async () => {
     const respond = ({ version, ageMs }: ApiCall) => (version === 2 && ageMs > 15_000 ? 500 : 200)
     expect(await (await simulatedMachine(respond, { isCluster })).deploy()).toMatchObject({

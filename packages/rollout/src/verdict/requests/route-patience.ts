@@ -4,7 +4,7 @@ import type { AskedRoute } from '../../routes/send-request.ts'
 import { patienceMsOf } from '../../run/deadlines.ts'
 import type { ChangeReach } from '../change-reach.ts'
 import type { ChangeTimeline } from '../change-timeline.ts'
-import { type VerifiedRun, wrongResponsesMsOf } from '../verified-run.ts'
+import { timeLeftMs, type VerifiedRun, wrongResponsesMsOf } from '../verified-run.ts'
 import { type Breakage, curesOf, lastChangedBefore, reachAtBreakage } from './cures.ts'
 import { blamesNewVersion, type RouteCourse, startingMs } from './route-rules.ts'
 import { firstWrongAtMs, isWrongResponse } from './wrong-responses.ts'
@@ -26,7 +26,11 @@ export class RoutePatience {
   }
 
   /** Returns the time that a route has left, which may be negative, for a plan that has completed at `completedMs`. */
-  leftMs({ last, before, reach }: Case, completedMs: number): number {
+  leftMs(route: Case, completedMs: number): number {
+    return Math.min(this.#patienceLeftMs(route, completedMs), timeLeftMs(this.#run))
+  }
+
+  #patienceLeftMs({ last, before, reach }: Case, completedMs: number): number {
     const run = this.#run
     const nowMs = run.clock.nowMs()
     if (!blamesNewVersion(last, before, reach)) {
