@@ -1,7 +1,7 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { Unverified } from '@windlass/facts/gate-state'
 import { omitEmpty } from '@windlass/interfaces/omit-empty'
-import type { Observation } from '@windlass/target/observation'
+import type { Observation, ObservedResource } from '@windlass/target/observation'
 import type { RecordStore } from '@windlass/target/record-store'
 import { isBroken } from './failed-checks.ts'
 import {
@@ -269,6 +269,20 @@ export async function readLastBegun(
     if (journal?.some(({ operation }) => operation.startsWith('apply:'))) return release
   }
   return undefined
+}
+
+/** Whether a release has stopped on its way, and nothing has undone it. Later releases may have completed since. */
+export function isUnfinished({ status }: Release): boolean {
+  return status !== 'applied' && !settledStatuses.includes(status)
+}
+
+/** Finds the release whose command has ended without deleting the test pod of a Deployment. */
+export function releaseOfTestPod(releases: readonly Release[], { id, testPod }: ObservedResource): Release | undefined {
+  return releases.findLast(
+    ({ status, rendered }) =>
+      (status === 'running' || status === 'interrupted') &&
+      rendered.resources.some((one) => one.id === id && one.digest === testPod?.digest),
+  )
 }
 
 /** The last release that was applied and never verified, unless a later one succeeded or was rolled back. */

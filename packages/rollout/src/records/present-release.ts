@@ -1,14 +1,24 @@
 import { CodedError } from '@windlass/errors/coded-error'
+import type { Component } from '@windlass/stack/component'
 import type { Stack } from '@windlass/stack/stack'
 import { componentsIn } from '@windlass/stack/stored-stack'
 import { givenNameOf } from '@windlass/target/object-traits'
 import type { Observation } from '@windlass/target/observation'
-import { type Rendered, type Resource, versionsOf } from '@windlass/target/resource'
+import { isSetValuesId, type Rendered, type Resource, versionsOf } from '@windlass/target/resource'
 import { objectBody } from '@windlass/target/resource-body'
+import { isKind, objectId } from '@windlass/target/resource-id'
 import { withPossibleNeeds } from '../plan/release/resource-order.ts'
+import { workloadsOf } from '../plan/workloads.ts'
 import type { TargetAccess } from '../store/target-context.ts'
 import { componentNames, partsOf, resourcesOf } from './component-state.ts'
-import { appliedRelease, currentRelease, readRecentReleases, unfinishedReleases } from './history.ts'
+import {
+  appliedRelease,
+  currentRelease,
+  isUnfinished,
+  readLastBegun,
+  readRecentReleases,
+  unfinishedReleases,
+} from './history.ts'
 import type { DescribedRelease, Release } from './release.ts'
 
 /** Reads {@link presentRelease}. Throws `ROLLOUT_RECORD_INVALID` if a recent record is damaged. */
@@ -22,6 +32,19 @@ export async function readPresentRelease(
   const present = presentRelease(releases, observation)
   if (present) refuseOpenCanary(releases, observation, partsOf(present, named))
   return present
+}
+
+/**
+ * Reads the description whose values of `--set` a deploy may reuse. An unfinished deploy counts once it has begun, because its
+ * migrations may have run. An unfinished rollback counts only for the charts that it has returned.
+ */
+export async function readReusedDescription(
+  { target, signal }: TargetAccess,
+  releases: readonly Release[],
+): Promise<Stack | undefined> {
+  const begun = await readLastBegun({ records: target.records, signal }, releases)
+  if (begun?.intent.kind !== 'rollback' || !isUnfinished(begun)) return begun?.description
+  return presentRelease(releases, await target.observe({ isQuick: true, signal }))?.description
 }
 
 /**
@@ -43,7 +66,7 @@ export function presentRelease(
 /** Adds to a state what an unfinished release has applied. A component has that release's settings once its pods have them. */
 function withApplied(
   present: DescribedRelease,
-  next: DescribedRelease,
+  next: Release,
   isApplied: (resource: Resource) => boolean,
 ): DescribedRelease {
   const isKnown = ({ id, digest }: Resource) =>
@@ -57,12 +80,10 @@ function withApplied(
     const deciding = component.objects || workloads.length === 0 ? own : workloads
     if (!deciding.some((resource) => applied.includes(resource))) continue
     const pending = own.filter((resource) => !isApplied(resource))
-    const earlier = componentsIn(present.description)[name]?.objects ?? []
-    const objects = component.objects?.flatMap((object) =>
-      pending.some((resource) => isMadeFrom(resource, object)) ? earlier.filter(isSameObject(object)) : object,
-    )
-    components[name] = objects && component.objects ? { ...component, objects } : component
-    if (objects === undefined) moved.push(name)
+    const earlier = componentsIn(present.description)[name]
+    const keepsSettings = keepsEarlierSettings(next, { applied, pending: pending.filter((one) => !isKnown(one)) }, own)
+    components[name] = withAppliedObjects(component, earlier, { pending, keepsSettings })
+    if (component.objects === undefined) moved.push(name)
   }
   const isReplaced = (id: string) => applied.some((one) => one.id === id)
   const rendered: Rendered = {
@@ -76,6 +97,45 @@ function withApplied(
     ],
   }
   return { description: present.description && { ...present.description, components }, rendered }
+}
+
+/**
+ * Whether a chart or manifests still have their earlier settings. With pods of two versions, the newer one counts, so that reusing
+ * its values downgrades nothing: a deploy counts from its first job or workload, and a rollback from its last workload.
+ */
+function keepsEarlierSettings(
+  { intent, rendered }: Release,
+  { applied, pending }: Readonly<Record<'applied' | 'pending', readonly Resource[]>>,
+  own: readonly Resource[],
+): boolean {
+  const workloads = workloadsOf(rendered).filter(({ resource }) => own.some(({ id }) => id === resource))
+  const among = (resources: readonly Resource[]) =>
+    workloads.filter(({ resource }) => resources.some(({ id }) => id === resource))
+  // A rollback skips most jobs.
+  if (intent.kind === 'rollback') return among(pending).some(({ isJob }) => !isJob)
+  const hasRunJob = own.some((one) => isKind(one.id, 'Job') && applied.includes(one))
+  return among(pending).length > 0 && among(applied).length === 0 && !hasRunJob
+}
+
+/** Describes a chart or manifests of which the `pending` resources were not applied. The values of `--set` are among its settings. */
+function withAppliedObjects(
+  next: Component,
+  earlier: Component | undefined,
+  { pending, keepsSettings }: { readonly pending: readonly Resource[]; readonly keepsSettings: boolean },
+): Component {
+  if ((next.kind !== 'chart' && next.kind !== 'manifests') || next.objects === undefined) return next
+  const same = earlier?.kind === next.kind ? earlier : undefined
+  const [old = [], wanted] = [same?.objects, next.objects]
+  const isPending = (object: unknown) =>
+    pending.some((resource) => isMadeFrom(resource, object)) || (keepsSettings && holdsSetValues(object))
+  const objects = wanted.flatMap((object) => (isPending(object) ? old.filter(isSameObject(object)) : object))
+  if (!keepsSettings || same === undefined) return { ...next, objects }
+  return { ...same, objects: [...objects, ...old.filter((object) => !wanted.some(isSameObject(object)))] }
+}
+
+function holdsSetValues(object: unknown): boolean {
+  const { kind = '', metadata } = objectBody(object)
+  return kind === 'Secret' && isSetValuesId(objectId(kind, metadata?.name ?? ''))
 }
 
 function isMadeFrom(resource: Resource, object: unknown): boolean {

@@ -12,7 +12,7 @@ import { isOwnPolicy } from '../plan/transition/former-policies.ts'
 import type { Release } from './release.ts'
 
 const shownChanges = 3
-const cutOffStatuses: readonly Release['status'][] = ['running', 'interrupted']
+const cutOffStatuses: readonly Release['status'][] = ['running', 'interrupted', 'failed']
 
 /**
  * Says what a release changed, or tried to: `greeter: greeter.js`, `node: image 1.4 → 1.5`, `api, web: added`. Components with

@@ -2,8 +2,8 @@ import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { dependsOnRunning, renderStack } from '@windlass/render/render-stack'
 import { partsOf } from '@windlass/rollout/component-state'
-import { expectedRelease, latestRelease, readLastBegun, readUsableReleases } from '@windlass/rollout/history'
-import { readPresentRelease } from '@windlass/rollout/present-release'
+import { expectedRelease, latestRelease, readUsableReleases } from '@windlass/rollout/history'
+import { readPresentRelease, readReusedDescription } from '@windlass/rollout/present-release'
 import { withOnlyDeployed } from '@windlass/rollout/redescribe'
 import type { Release } from '@windlass/rollout/release'
 import { backupsIn, copiesIn } from '@windlass/stack/backups'
@@ -100,7 +100,7 @@ async function readAndRender(
   sayLines(compose.warnings, context)
   const stack = await readSources(await keepClientDefaults(compose.stack, target, context), {
     former: latestRelease(releases)?.description,
-    lastBegun: (await readLastBegun({ records: target.records, signal }, releases))?.description,
+    lastBegun: await readReusedDescription({ target, signal }, releases),
     capabilities: target.capabilities,
     cluster: target,
     valueFlags: flags,

@@ -6,7 +6,8 @@ import { continuedChart, releaseNameOf, withFormerChartNames } from '@windlass/r
 import type { ChartObject } from '@windlass/render/chart-objects'
 import { namespaceOf } from '@windlass/render/object/context'
 import { isSecret, sourceObjects } from '@windlass/render/source-objects'
-import { latestRelease, readLastBegun, readRecentReleases } from '@windlass/rollout/history'
+import { latestRelease, readRecentReleases } from '@windlass/rollout/history'
+import { readReusedDescription } from '@windlass/rollout/present-release'
 import type { Component, ComponentOf } from '@windlass/stack/component'
 import { parseKubernetesYaml } from '@windlass/stack/kubernetes-yaml'
 import { withFormerRules } from '@windlass/stack/namespace-rules'
@@ -111,7 +112,7 @@ export async function readSourcesAt(stack: Stack, target: OpenedTarget, signal: 
   const { capabilities, records } = target
   const releases = await readRecentReleases({ records, signal }).catch(mayFail({ signal }))
   const former = releases && latestRelease(releases)?.description
-  const lastBegun = releases && (await readLastBegun({ records, signal }, releases))?.description
+  const lastBegun = releases && (await readReusedDescription({ target, signal }, releases))
   return readSources(stack, { former, lastBegun, capabilities, cluster: releases ? target : undefined, signal })
 }
 
