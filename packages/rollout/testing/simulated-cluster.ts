@@ -6,9 +6,12 @@ import { type Observation, type ObservedReplica, withCondition } from '@windlass
 import type { Rendered, Resource } from '@windlass/target/resource'
 import type { Target } from '@windlass/target/target'
 import type { TestPods } from '@windlass/target/test-pods'
+import { healthOf } from '../src/findings/health.ts'
+import { statusOf } from '../src/findings/status.ts'
 import { runRelease } from '../src/intent/release/run-release.ts'
 import { releaseIntent, returnTo } from '../src/intent/release-intent.ts'
 import { serves } from '../src/plan/replica-state.ts'
+import { withComponentsOf } from '../src/records/present-release.ts'
 import { rollbackDestination } from '../src/records/rollback-destination.ts'
 import type { RolloutEvent } from '../src/run/rollout-event.ts'
 import type { Consents } from '../src/store/consent.ts'
@@ -130,6 +133,25 @@ export class SimulatedCluster {
     return this.#run(undefined, ({ description: _, ...context }) =>
       runRelease(context, releaseIntent(returnTo(to)), { consents }),
     )
+  }
+
+  /** Returns a component to its version in a release, and leaves the others as they run. */
+  rollBackOnly(name: string, number: number) {
+    return this.#run(undefined, async ({ description: _, ...context }) => {
+      const [releases, observation] = await Promise.all([this.simulation.releases(), context.target.observe(context)])
+      const to = returnTo(rollbackDestination({ releases, number, only: [name], observation }))
+      const others = this.#render(0, to.description, this.versionOf)
+      const wanted = { ...to, rendered: withComponentsOf(to.rendered, others, [name]), only: [name] }
+      return runRelease(context, releaseIntent(wanted))
+    })
+  }
+
+  health() {
+    return this.#run(undefined, (context) => healthOf(context))
+  }
+
+  status() {
+    return this.#run(undefined, (context) => statusOf(context))
   }
 
   #stack() {
@@ -267,9 +289,11 @@ export class SimulatedCluster {
         remove((pod) => pod.name === name)
         await step(signal)
       },
-      removeAll: async (signal) => {
+      removeAll: async ({ findSpared, signal }) => {
         await step(signal)
-        remove((pod) => own.includes(pod.name) || !isStarting(pod))
+        remove(({ name }) => own.includes(name))
+        const spared = this.testPods.length > 0 ? await findSpared() : []
+        remove(({ name }) => !spared.includes(name))
       },
     }
   }

@@ -9,6 +9,7 @@ import { withOnlyDeployed } from '../src/intent/redescribe.ts'
 import type { DeployResult, WantedRelease } from '../src/intent/release/release-context.ts'
 import { runRelease } from '../src/intent/release/run-release.ts'
 import { releaseIntent } from '../src/intent/release-intent.ts'
+import { rollbackScope } from '../src/intent/rollback-scope.ts'
 import { rollbackState } from '../src/intent/rollback-state.ts'
 import { readPresentRelease, withSettingsOf } from '../src/records/present-release.ts'
 import { rollbackDestination } from '../src/records/rollback-destination.ts'
@@ -103,9 +104,11 @@ export class SimulatedPipelines {
     const file = describe(this.files)
     const secrets = (name: ServiceName) => this.files[name].secret
     if (command.name === 'rollback') {
-      const present = only && (await readPresentRelease(context, only))
-      const choice = { releases: await this.simulation.releases(), only, present, keepsSecrets: command.keepsSecrets }
-      const { wanted } = await rollbackState(choice, rollbackDestination(choice), {
+      const asked = { releases: await this.simulation.releases(), only, keepsSecrets: command.keepsSecrets }
+      const destination = rollbackDestination(asked)
+      const names = only ?? rollbackScope(asked.releases, destination)?.only
+      const choice = { ...asked, only: names, present: names && (await readPresentRelease(context, names)) }
+      const { wanted } = await rollbackState(choice, destination, {
         render: async (description) => render(description),
         isValid: () => true,
         withSecretsOf: async (later, earlier) => (later.id.startsWith('v1/Secret/') ? later : earlier),

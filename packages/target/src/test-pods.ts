@@ -21,10 +21,10 @@ export interface TestPods {
     readonly signal: AbortSignal
   }): Promise<void>
   /**
-   * Deletes the test pods of the stack, without waiting. One that another command has left stays while its program is starting, because
-   * that may be migrating data. Only the holder of the lock may call this.
+   * Deletes the test pods of the stack, without waiting. If other commands have left any, `findSpared` names those of them that stay.
+   * Only the holder of the lock may call this.
    */
-  removeAll(signal: AbortSignal): Promise<void>
+  removeAll(request: { findSpared(): Promise<readonly string[]>; readonly signal: AbortSignal }): Promise<void>
 }
 
 export type TestPodStart =

@@ -141,11 +141,13 @@ test.each([
   expect(await started).toMatchObject({ state })
 })
 
-test('only the test pods of this stack are removed', async () => {
+test('only the test pods of this stack are removed, except for those that are spared', async () => {
   const { api, testPods, start, pods } = namespace()
   api.create(podsPath, { metadata: { name: 'api-0' } })
   api.create(podsPath, { metadata: { name: 'foreign', labels: { [testPodLabel]: 'other' } } })
   await start()
-  await testPods.removeAll(signal)
-  expect(pods().map(({ metadata }) => metadata.name)).toEqual(['api-0', 'foreign'])
+  const { labels } = pods().at(-1)?.metadata ?? {}
+  for (const name of ['left', 'spared']) api.create(podsPath, { metadata: { name, labels } })
+  await testPods.removeAll({ findSpared: async () => ['spared'], signal })
+  expect(pods().map(({ metadata }) => metadata.name)).toEqual(['api-0', 'foreign', 'spared'])
 })

@@ -12,7 +12,7 @@ import type { NamespaceScope } from '../api/ownership.ts'
 import { wantedObject } from '../change/apply/wanted-object.ts'
 import { deletePod } from '../change/remove/delete-exactly.ts'
 import { podsPath } from '../pods/component-pods.ts'
-import { isStarting, listTestPods, testPodOf } from '../pods/test-pod.ts'
+import { listTestPods, testPodOf } from '../pods/test-pod.ts'
 import { isRefusal, objectDifference } from './difference/object-difference.ts'
 
 type Pod = ReturnType<typeof testPodOf>
@@ -74,10 +74,15 @@ export class ClusterTestPods implements TestPods {
     })
   }
 
-  async removeAll(signal: AbortSignal): Promise<void> {
+  async removeAll({ findSpared, signal }: Parameters<TestPods['removeAll']>[0]): Promise<void> {
     const all = await listTestPods(this.#scope, signal)
-    const pods = all.filter((pod) => this.#started.has(pod.metadata.name) || !isStarting(pod))
-    await Promise.all(pods.map((pod) => deletePod({ ...this.#scope, signal }, pod)))
+    const { own = [], left = [] } = Object.groupBy(all, (pod) =>
+      this.#started.has(pod.metadata.name) ? 'own' : 'left',
+    )
+    const remove = (pod: Live<IPod>) => deletePod({ ...this.#scope, signal }, pod)
+    await Promise.all(own.map(remove))
+    const spared = left.length > 0 ? await findSpared() : []
+    await Promise.all(left.filter(({ metadata }) => !spared.includes(metadata.name)).map(remove))
   }
 
   /** Finds the template that the Deployment would have after its apply, with the fields of others that stay. */

@@ -68,14 +68,6 @@ export async function listTestPods(scope: NamespaceScope, signal: AbortSignal): 
   return pods.filter((pod) => !isTerminating(pod))
 }
 
-/** Whether a container of a pod runs for the first time, and the pod is not ready yet. */
-export function isStarting(pod: Live<IPod>): boolean {
-  const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {}
-  const containers = [...initContainerStatuses, ...containerStatuses]
-  const runsFirst = containers.some(({ state }) => state?.running) && containers.every((one) => one.restartCount === 0)
-  return runsFirst && conditionOf(pod, 'ContainersReady')?.status !== 'True'
-}
-
 export function isTestPod({ metadata }: LiveObject): boolean {
   return metadata.labels?.[testPodLabel] !== undefined
 }

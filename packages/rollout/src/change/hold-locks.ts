@@ -7,6 +7,7 @@ import { isWatcher, withLock } from '../records/with-lock.ts'
 import { type Command, commandOf, commandText } from '../store/command.ts'
 import { writeOpenChange } from '../store/open-change.ts'
 import type { ChangeContext, Hold } from './change-context.ts'
+import { removeTestPods } from './remove-test-pods.ts'
 
 /** Describes how a change is locked and recorded while it is in progress. */
 export interface ChangeHeading {
@@ -92,7 +93,7 @@ async function whileRecorded<Result>(locked: Locked, task: (hold: Hold) => Promi
 async function removeLeftTestPods({ changeContexts, heading, lost }: Locked): Promise<void> {
   // A separate lock does not exclude a deploy.
   if (heading.lock) return
-  await Promise.allSettled(changeContexts.map(({ target }) => target.testPods?.removeAll(lost)))
+  await Promise.allSettled(changeContexts.map((context) => removeTestPods({ ...context, signal: lost })))
 }
 
 /**

@@ -13,6 +13,7 @@ import type { Trace } from '../verdict/judge.ts'
 import { runVerified, stoppedAtGate } from '../verdict/run-verified.ts'
 import type { VerifiedRun } from '../verdict/verified-run.ts'
 import type { HeldChangeContext } from './change-context.ts'
+import { removeTestPods } from './remove-test-pods.ts'
 
 /** The settings that differ between releases, rollbacks, removals and actions. */
 export interface RunSettings
@@ -70,7 +71,7 @@ export async function traceRun(changeContext: HeldChangeContext, run: TracedRun)
   }
   // A test pod stays until its log has been read. If it cannot be deleted now, it ends at its deadline.
   if (run.stage === 'release' && ran.state !== 'completed')
-    await target.testPods?.removeAll(lost).catch(mayFail({ signal: lost }))
+    await removeTestPods({ target, clock, signal: lost }).catch(mayFail({ signal: lost }))
   return trace
 }
 

@@ -42,7 +42,7 @@ export function nextSteps(finding: Finding): readonly Step[] {
 
 /** Whether a step proposes a rollback whose destination and consents have yet to be found. */
 export function isUncheckedRollback({ command }: Step): boolean {
-  return command?.name === 'rollback' && command.consents.length === 0
+  return command?.name === 'rollback' && command.arguments.length === 0
 }
 
 /** Formats the likely reason for a finding and its next steps. */

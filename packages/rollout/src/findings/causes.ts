@@ -116,6 +116,11 @@ export const causes = {
     run('Compare the port of the route with the one that the program listens on.', 'status'),
     run('Or roll back to the previous release.', 'rollback'),
   ),
+  'version-outdated': row(
+    { severity: 'unhealthy', notify: 'if-lasting', runbook: null },
+    'A command was killed while its test pod migrated the data, so the new version was never applied.',
+    run('Deploy again.', 'deploy'),
+  ),
   'requests-fail': row(
     { severity: 'unhealthy', notify: 'if-lasting', runbook: null, effectRank: 9 },
     'The application, or something that it calls, is broken although its replicas are ready.',

@@ -44,6 +44,8 @@ function explains(one: Finding, other: Finding): boolean {
   if (areApart(one, other)) return false
   if (one.cause === other.cause) return isMorePrecise(one, other)
   if (one.component !== other.component) return false
+  // The report of an unfinished release does not say that clients get errors.
+  if (one.cause === 'unfinished' && other.cause === 'requests-fail') return false
   // Replicas cannot answer requests for data that they share through the cache.
   if (one.cause === 'cache-lost' && other.cause === 'endpoint-silent') return true
   const isSameReplica = other.replica === undefined || one.replica === other.replica

@@ -71,7 +71,7 @@ function findingsIn(snapshot: ReleaseSnapshot): readonly Finding[] {
     ...gaps,
     ...releaseFindings(snapshot),
     ...ofResources.filter(({ cause }) => !(isStarting && cause === 'stopped')),
-    ...(observation && snapshot.holder === 'free' ? testPodFindings(observation) : []),
+    ...(observation && snapshot.holder === 'free' ? testPodFindings(observation, snapshot.outdated) : []),
     ...(observation ? crashFindings(observation) : []),
     ...chains.map((chain) => ({ before: snapshot.baseline?.nodes, ...chain })).flatMap(chainFindings),
     ...sharedKeyFindings(chains, snapshot.baseline?.nodes).map(withSeverity),

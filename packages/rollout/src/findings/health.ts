@@ -9,6 +9,7 @@ import type { Survey } from '@windlass/target/survey'
 import { stoppedNames } from '../gates/reported-keys.ts'
 import { expectedRelease, readUsableReleases } from '../records/history.ts'
 import type { Release, ReleaseStatus } from '../records/release.ts'
+import type { NextStep } from '../records/verdict-schema.ts'
 import type { OpenChange } from '../store/open-change.ts'
 import { readStopRecord, signerStopNotes } from '../store/stop-record.ts'
 import { type AreaHealth, areasOf } from './areas.ts'
@@ -16,6 +17,7 @@ import { causes } from './causes.ts'
 import { isEffectOf } from './essential-findings.ts'
 import { findProblems, notesOnStops, unseenParts } from './find-problems.ts'
 import { type Finding, findingFor, worstState } from './finding.ts'
+import { cureStep } from './outdated-versions.ts'
 import { scheduledNotes } from './scheduled-notes.ts'
 import { type ReleaseSnapshot, type SnapshotOptions, takeSnapshot } from './snapshot.ts'
 import { memoryKillNotes } from './subjects/crash-findings.ts'
@@ -59,6 +61,8 @@ export interface ReleaseHealth {
   readonly notes: readonly string[]
   /** The open checks, which do not affect the state; omitted if there are none. */
   readonly unverified?: ReleaseSnapshot['unverified']
+  /** The commands that end an outage which a killed command has left; omitted if there are none. */
+  readonly next?: readonly NextStep[] | undefined
   readonly areas: readonly AreaHealth[]
   readonly chains: readonly ObservedChain[]
   /** The versions that nodes report; omitted if none does. */
@@ -115,6 +119,7 @@ export function judgeHealth(snapshot: ReleaseSnapshot, history: readonly Release
   const { atMs, releases, chains = [], endpoints, survey } = snapshot
   const expected = releases && expectedRelease(releases)
   const findings = findProblems(snapshot)
+  const cures = (snapshot.outdated ?? []).map(({ cure }) => cureStep(cure))
   return {
     state: worstState(findings),
     isStopped: isStoppedOnPurpose(snapshot, findings) || undefined,
@@ -147,6 +152,7 @@ export function judgeHealth(snapshot: ReleaseSnapshot, history: readonly Release
       ...(expected ? unseenParts(snapshot) : []),
     ],
     unverified: snapshot.unverified?.length ? snapshot.unverified : undefined,
+    next: cures.length > 0 ? cures : undefined,
     areas: areasOf(snapshot),
     chains,
     versions: snapshot.versions?.length ? snapshot.versions : undefined,

@@ -31,6 +31,7 @@ import { askVersions } from './client-versions.ts'
 import { type Finding, findingFor } from './finding.ts'
 import { type Follower, measureFollowers } from './followers.ts'
 import { chainsOf, stoppedVoters } from './observe-chains.ts'
+import { findOutdatedVersions, type OutdatedVersion } from './outdated-versions.ts'
 import { askRoutes } from './route-results.ts'
 import { secondInstanceFindings } from './second-instances.ts'
 import { askDetectors, type SeenMonitor } from './subjects/detector-findings.ts'
@@ -56,6 +57,7 @@ export interface ReleaseSnapshot {
   readonly services?: readonly Finding[] | undefined
   /** The answer that a client gets through each route of the ingresses, and to each check. */
   readonly routes?: readonly AskedRoute[] | undefined
+  readonly outdated?: readonly OutdatedVersion[] | undefined
   /** Problems that ready detectors report. */
   readonly detectors?: readonly Finding[] | undefined
   /** Problems that the watcher has with the release or with its receivers. */
@@ -165,6 +167,10 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
   const observed = attempt('the target', async (limited) =>
     target.observe({ wanted: (await rendered)?.resources ?? [], compare: 'present', signal: limited }),
   )
+  const lock = attempt(
+    'the lock',
+    async (limited) => (await target.lock.inspect({ signal: limited })) ?? ('free' as const),
+  )
   const recorded = rendered.then((release) =>
     release && (isWhole || release.workloads.some((workload) => chainGateOf(workload)?.custom))
       ? attempt('the record of nodes and disks', (limited) => readBaseline(target.records, limited))
@@ -191,6 +197,11 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
     return askRoutes(asked, observation, expectedRelease(releases), runningCanaries(releases, asked.observation))
   }
   const routes = options.sparesRoutes ? undefined : ask('the ingress', askIngress)
+  const outdated = Promise.all([observed, lock]).then(([observation, holder]) =>
+    !options.sparesRoutes && holder === 'free' && observation?.resources.some(({ testPod }) => testPod)
+      ? ask('the test pods', (asked) => findOutdatedVersions(asked, observation))
+      : undefined,
+  )
   const named = isWhole || options.asksDetectors ? ask('versions', askVersions) : undefined
   const followers = rendered.then((release) =>
     release?.workloads.some(({ follows }) => follows)
@@ -209,7 +220,8 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
       : undefined
   })
   // An abort rejects all parts, and only the first of them is awaited then.
-  for (const part of [routes, closedPorts, named, followers, foreignVotes, unseenVotes]) part?.catch(mayFail())
+  for (const part of [routes, outdated, closedPorts, named, followers, foreignVotes, unseenVotes])
+    part?.catch(mayFail())
   const askKeys = async () => {
     const [found = [], baseline] = await Promise.all([running, recorded])
     const chains = found.map((chain) => ({ before: baseline?.nodes, ...chain }))
@@ -246,7 +258,7 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
     history,
     recorded,
     observed,
-    attempt('the lock', async (limited) => (await target.lock.inspect({ signal: limited })) ?? ('free' as const)),
+    lock,
     isWhole ? measure(options, withinMs) : undefined,
     running,
     isWhole ? ask('endpoints', askEndpoints) : undefined,
@@ -273,6 +285,7 @@ export async function takeSnapshot(options: SnapshotOptions): Promise<ReleaseSna
     endpoints,
     services,
     routes: await routes,
+    outdated: await outdated,
     followers: await followers,
     foreignVotes: await foreignVotes,
     detectors: detectors?.findings,

@@ -23,6 +23,7 @@ import type { ReleaseEnd, ReleaseIntent, WantedRelease } from './release/release
 import { type AdvisedRelease, readOutcome } from './release/release-outcome.ts'
 import { skippedBuildAdvice } from './release/rollback-jobs.ts'
 import { rollBackWithData } from './roll-back-data.ts'
+import { rollbackScope } from './rollback-scope.ts'
 
 /** A release that has just ended, and the intents that its advice may name. */
 interface EndedRelease {
@@ -54,7 +55,12 @@ function stepsOf(advice: Advice, ended: EndedRelease, advised: AdvisedRelease): 
   }
   // A rollback with data has restored it already, and only the same command can finish that.
   if (options.restored !== undefined && advice.kind !== 'correct') return []
-  if (advice.kind === 'rollback') return working ? [repetition(rollbackTo(working), advice.purpose)] : []
+  if (advice.kind === 'rollback') {
+    if (working === undefined) return []
+    const flags = rollbackScope(advised.releases, working)?.only.flatMap((name) => ['--component', name]) ?? []
+    const command = commandOf('rollback', working.number, ...flags)
+    return [repetition({ ...rollbackTo(working), command }, advice.purpose)]
+  }
   const isCompleteRollback = wanted.intent.kind === 'rollback' && outcome.state === 'kept'
   const { command: afterwards } = isCompleteRollback ? { command: commandOf('deploy') } : intent
   if (advice.kind === 'correct') return [correction({ command: afterwards })]

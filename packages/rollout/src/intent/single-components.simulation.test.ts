@@ -139,6 +139,54 @@ test.for([undefined, 'auth'] as const)(
   },
 )
 
+/** Yields a stack for each moment at which the deploy of version 3 can be killed. All services had version 2 before it. */
+async function* afterKilledDeploy(component: ServiceName | undefined): AsyncGenerator<SimulatedPipelines> {
+  for (let killedAfter = 0; killedAfter < 14; killedAfter++) {
+    const stack = await started()
+    for (const name of serviceNames) stack.edit(name, { version: 2 })
+    await stack.type({ name: 'deploy' })
+    for (const name of serviceNames) stack.edit(name, { version: 3 })
+    await stack.type({ name: 'deploy', component }, killedAfter)
+    await stack.simulation.pause()
+    if ((await stack.simulation.releases())[2]?.status === 'running') yield stack
+  }
+}
+
+test('a plain rollback undoes the last release, and not the cancelled deploy of another service before it', async () => {
+  const versions = new Set<number>()
+  for await (const stack of afterKilledDeploy('auth')) {
+    await stack.type({ name: 'deploy', component: 'web' })
+    const trace = stack.traceOf('auth')
+    versions.add(stack.applied('auth').version)
+    expect(await stack.type({ name: 'rollback' })).toBe('deployed')
+    expect(stack.applied('web').version).toBe(2)
+    expect(stack.traceOf('auth')).toEqual(trace)
+  }
+  expect(versions).toEqual(new Set([2, 3]))
+})
+
+test('a plain rollback undoes a deploy together with the cancelled one that it has continued', async () => {
+  const versions = new Set<number>()
+  for await (const stack of afterKilledDeploy(undefined)) {
+    versions.add(stack.applied('auth').version)
+    await stack.type({ name: 'deploy' })
+    await stack.type({ name: 'rollback' })
+    expect(serviceNames.map((name) => stack.applied(name).version)).toEqual([2, 2, 2])
+  }
+  expect(versions).toEqual(new Set([2, 3]))
+})
+
+test('the rollback of a service undoes only its cancelled deploy, also after the release of another', async () => {
+  const versions = new Set<number>()
+  for await (const stack of afterKilledDeploy('auth')) {
+    versions.add(stack.applied('auth').version)
+    await stack.type({ name: 'deploy', component: 'web' })
+    await stack.type({ name: 'rollback', component: 'auth' })
+    expect(serviceNames.map((name) => stack.applied(name).version)).toEqual([2, 2, 3])
+  }
+  expect(versions).toEqual(new Set([2, 3]))
+})
+
 test.for([
   [{ name: 'deploy', component: 'web' }, 'deployed', 2],
   [{ name: 'deploy', component: 'api' }, 'ROLLOUT_LOCKED', 1],

@@ -10,7 +10,7 @@ import { secretNamesOf } from '@windlass/target/object-traits'
 import type { Resource } from '@windlass/target/resource'
 import { objectBody, processBody } from '@windlass/target/resource-body'
 import { isProcessSet } from '@windlass/target/resource-id'
-import type { DescribedRelease } from './release.ts'
+import type { DescribedRelease, Release } from './release.ts'
 
 /* A component has a version, which is its program and its settings. Beside that it has sizes, and the values of its secrets. */
 
@@ -66,6 +66,16 @@ export function componentChange(before: DescribedRelease, after: DescribedReleas
 
 export function changesAnything({ hasOtherVersion, sizes, hasOtherSecrets }: ComponentChange): boolean {
   return hasOtherVersion || hasOtherSecrets || sizes.length > 0
+}
+
+/** Lists the components that the plan of a release was to change, and that it describes otherwise than an earlier one. */
+export function changedComponents(earlier: DescribedRelease, release: Release): readonly string[] {
+  const planned = release.operations.flatMap(({ kind, component }) => (kind === 'gate' ? [] : component))
+  return componentNames(earlier, release).filter(
+    (name) =>
+      partsOf(release, [name]).some((part) => planned.includes(part)) &&
+      changesAnything(componentChange(earlier, release, name)),
+  )
 }
 
 /** Whether two releases differ in the program or the settings of a component, or in a setting of the whole stack. */

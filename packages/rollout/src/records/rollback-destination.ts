@@ -6,6 +6,7 @@ import { changedMigrators } from '../plan/data/may-migrate.ts'
 import { isRepeatedMigration } from '../plan/data/repeated-migration.ts'
 import {
   type ComponentChange,
+  changedComponents,
   changesAnything,
   componentChange,
   componentNames,
@@ -17,8 +18,10 @@ import {
   currentRelease,
   type DamagedRecord,
   isHalfway,
+  isUnfinished,
   lastDeployed,
   lastWorking,
+  releaseOfTestPod,
   unfinishedReleases,
 } from './history.ts'
 import type { Release } from './release.ts'
@@ -49,10 +52,10 @@ export interface RollbackChoice {
  * requested release is damaged.
  */
 export function rollbackDestination(options: RollbackChoice): Release {
-  const { releases, damaged = [], number } = options
+  const { damaged = [], number } = options
   const requested = damaged.find((record) => record.number === number)
   if (requested) throw requested.error
-  if (number !== undefined) return withOwnComponents(namedDestination(releases, number), options)
+  if (number !== undefined) return withOwnComponents(namedDestination(number, options), options)
   const nearest = nearestDestination(options)
   if (nearest) return isAtFault(nearest, options) ? pastBroken(nearest, options) : nearest
   const skipped = skippedReleases(options, undefined)
@@ -151,6 +154,8 @@ function nearestDestination(options: RollbackChoice): Release | undefined {
   const unfinished = unfinishedReleases(releases).filter(({ number }) => number > newest.number)
   if (only ? unfinished.some((one) => changesOf(newest, one, options).length > 0) : previous === newest)
     return only ? newest : previous
+  const beforeAttempt = only && releaseBeforeAttempt(releases, only)
+  if (beforeAttempt) return beforeAttempt
   const undone = completed.findLast((one, index) => !isPassedOver(completed[index - 1] ?? one, one, options))
   const passed = completed.filter(({ number }) => number > (undone?.number ?? 0))
   // A release that is the same as the one before it has repaired something, and a repeated rollback must not go further.
@@ -161,6 +166,17 @@ function nearestDestination(options: RollbackChoice): Release | undefined {
   const earlier = completed.filter(({ number }) => number < (undone?.number ?? 0))
   const nearest = lastDeployed(earlier) ?? earlier.at(-1)
   return nearest && (only ?? []).every((name) => componentNames(nearest).includes(name)) ? nearest : undefined
+}
+
+/** Finds what ran before the last change of these components, if that is unfinished. Releases of others do not finish it. */
+function releaseBeforeAttempt(releases: readonly Release[], names: readonly string[]): Release | undefined {
+  const completed = completedReleases(releases)
+  const before = (release: Release) => completed.findLast(({ number }) => number < release.number)
+  const last = releases.findLast((one) =>
+    changedComponents(before(one) ?? one, one).some((name) => names.includes(name)),
+  )
+  const found = last && isUnfinished(last) ? before(last) : undefined
+  return found && names.every((name) => componentNames(found).includes(name)) ? found : undefined
 }
 
 /** Whether a release is broken, and the components that return may be the reason. Another one may have broken it before or after. */
@@ -250,9 +266,13 @@ export function rollbackTarget(
   return good.length > 0 ? good.findLast((release) => release !== runs && !isHalfway(release, releases)) : applied
 }
 
-function namedDestination(releases: readonly Release[], number: number): Release {
+function namedDestination(number: number, { releases, only, observation }: RollbackChoice): Release {
   const release = releases.find((candidate) => candidate.number === number)
   if (release?.status === 'deployed' || release?.status === 'applied') return release
+  // A test pod starts after the jobs that its version needs, and may have made the data unusable for any other.
+  const isTested = (name: string) =>
+    observation?.resources.some((one) => one.component === name && releaseOfTestPod(releases, one) === release)
+  if (release && only?.every(isTested)) return release
   const why = release
     ? `Release ${number} was never successful: it is ${release.status}.`
     : `There is no release ${number}.`

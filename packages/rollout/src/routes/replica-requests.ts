@@ -14,6 +14,7 @@ import { hasSameBackend, mostRedirects, redirected } from './follow-redirects.ts
 import { type Judgement, judgeResponse } from './judge-response.ts'
 import { withScripts } from './page-scripts.ts'
 import { defaultCallMs, type RouteContext } from './route-context.ts'
+import { faultStatuses, works } from './route-history.ts'
 import { type DirectRequest, isSameRoute, listTestRequests, serviceRequests, type TestSubject } from './test-request.ts'
 
 interface ServiceAddress {
@@ -107,6 +108,12 @@ export async function askReplica(
     const [path = '/'] = script.request.path.split('?')
     return coversPath(test.route?.path ?? '/', path) ? followAtReplica(context, script, replica) : undefined
   })
+}
+
+/** Whether a response is wrong. A time-out, a 503 or a rate limit shows only that a program is busy. */
+export function isError(test: ReplicaRequest, result: Judgement): boolean {
+  const { status = 0 } = result
+  return !works({ ...test, ...result }) && (faultStatuses.includes(status) || (status >= 200 && status < 300))
 }
 
 /** Sends a request to one replica with the headers of the ingress, and follows the redirects that stay with its backend. */

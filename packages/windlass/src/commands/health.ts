@@ -7,6 +7,7 @@ import { healthOf, type ReleaseHealth, stateWithoutExternal, unseenHealth } from
 import { openRestores } from '@windlass/rollout/restore-record'
 import { checksBesideProblems, openChecksIn } from '@windlass/rollout/shown-checks'
 import { unverifiedLine, withCommandWords } from '@windlass/rollout/unverified'
+import { nextStepLine } from '@windlass/rollout/verdict-schema'
 import { isStandby } from '@windlass/stack/failover'
 import { drillText, readDrills } from '../backups/drills.ts'
 import { type CommandContext, type CommandResult, exitCode } from '../command.ts'
@@ -95,6 +96,7 @@ function reportLines(report: ReleaseHealth, verbose: boolean, { windlass }: Comm
   const areas = report.areas.map(({ area, state, detail }) => [area, state, detail])
   return [
     ...healthLines(report),
+    ...(report.next ?? []).map((step) => `  ${nextStepLine(step, windlass)}`),
     ...report.notes.map((note) => `  note: ${note}`),
     ...checksBesideProblems(report).map((check) => `  ${withCommandWords(unverifiedLine(check), windlass)}`),
     ...(verbose ? ['', ...tableLines([['PART', 'STATE', 'FOUND'], ...areas]), ...useLines(report)] : []),

@@ -1,3 +1,4 @@
+import { mayFail } from '@windlass/errors/may-fail'
 import { giveLogsToReserve } from '@windlass/local/log-files'
 import {
   breakingMigrationOf,
@@ -15,6 +16,7 @@ import { type ConsentFlags, consentsOf, flagOf } from '@windlass/rollout/consent
 import { isBroken } from '@windlass/rollout/failed-checks'
 import { isHalfway, latestRelease } from '@windlass/rollout/history'
 import { outdatedOutputs } from '@windlass/rollout/lost-setups'
+import { findOutdatedVersions, type OutdatedVersion, withOutdatedVersion } from '@windlass/rollout/outdated-versions'
 import type { OutputReplacement } from '@windlass/rollout/plan'
 import type { Release } from '@windlass/rollout/release'
 import { backupsFor, newerDataNote, retryWarnings } from '@windlass/rollout/release-backups'
@@ -30,6 +32,7 @@ import { releaseToRepair, rollBackWithData } from '@windlass/rollout/roll-back-d
 import {
   brokenReleaseWarnings,
   doubtfulReleaseWarnings,
+  type RollbackChoice,
   rollbackDestination,
 } from '@windlass/rollout/rollback-destination'
 import { runRelease } from '@windlass/rollout/run-release'
@@ -42,7 +45,7 @@ import { keepingOutputs } from '../deploy/outputs/kept-outputs.ts'
 import { rollbackReplacements, settleOutputs, withReplacements } from '../deploy/outputs/present-outputs.ts'
 import { releaseOn, withTargetNotes } from '../deploy/release-on.ts'
 import { confirmRepeatedMigrations } from '../deploy/repeated-migrations.ts'
-import { readRollbackChoice, wantedByRollback } from '../deploy/rollback-wanted.ts'
+import { readRollbackChoice, wantedByRollback, withinScope } from '../deploy/rollback-wanted.ts'
 import { confirmSameHistory } from '../deploy/same-history.ts'
 import { interruptUpgrade } from '../deploy/upgrade/cancel-upgrade.ts'
 import { onEveryCluster } from '../failover/every-cluster.ts'
@@ -82,6 +85,8 @@ interface RollbackFlags extends RunningFlags, ConsentFlags {
 /** The release to roll back to, and the facts about it that all rollback modes share. */
 interface Destination {
   readonly number: number
+  /** The only components to return; empty for the whole stack. */
+  readonly components: readonly string[]
   readonly wanted: WantedRelease
   readonly releases: readonly Release[]
   /** The backups that later releases took before they migrated data. */
@@ -116,7 +121,7 @@ export async function rollBackTarget(flags: RollbackFlags, context: CommandConte
   const destination = await chooseDestination(flags, target, context)
   if (!isDryRun && target.place === undefined && giveLogsToReserve(context.home) > 0)
     sayWarningLines(['The disk is full, so the oldest logs were deleted to make room for the rollback.'], context)
-  const { number, wanted, replacedOutputs } = destination
+  const { number, components, wanted, replacedOutputs } = destination
   if (flags.cancelUpgrade && !isDryRun) await interruptUpgrade({ target, context })
   if (!isDryRun) for (const { warning } of replacedOutputs) sayWarningLines([warning], context)
 
@@ -137,7 +142,7 @@ export async function rollBackTarget(flags: RollbackFlags, context: CommandConte
     restore && '--restore',
     clients !== undefined && `--clients=${clients}`,
     emergency && '--emergency',
-    ...only.flatMap((name) => ['--component', name]),
+    ...components.flatMap((name) => ['--component', name]),
     keepSecrets !== undefined && (keepSecrets ? '--keep-secrets' : '--keep-secrets=false'),
     flags.acceptMigratedData && flagOf('migrated-data'),
   )
@@ -165,15 +170,14 @@ async function chooseDestination(
   const known = await readRollbackChoice(flags, target, signal)
   const { releases, damaged } = known
   const requested = flags.release ?? (flags.restore ? await releaseToRepair(releases, records, signal) : undefined)
-  const choice = { ...known, number: requested }
-  const release = rollbackDestination(choice)
+  const asked = { ...known, number: requested }
+  const release = rollbackDestination(asked)
   const { number } = release
-  sayTarget(
-    target,
-    context,
-    'rollback',
-    `${flags.component ? `${flags.component.join(', ')} ` : ''}to release ${number}`,
-  )
+  const isPlain = flags.release === undefined && !flags.component && !flags.restore && !flags.emergency
+  const scoped = isPlain ? await withinScope(asked, release, { target, signal }) : undefined
+  const choice: RollbackChoice = scoped?.choice ?? asked
+  const components = choice.only ?? []
+  sayTarget(target, context, 'rollback', `${components.join(', ')} to release ${number}`.trimStart())
   const state = await wantedByRollback(choice, release, { target, signal })
   const { description, rendered, only } = state
   const used = only && withNeeded(state, only)
@@ -192,6 +196,7 @@ async function chooseDestination(
     ...state,
     fileDescription: await loadCurrentFile(flags.file, description, context),
     warnings: [
+      ...(scoped?.warnings ?? []),
       ...(state.warnings ?? []),
       ...brokenReleaseWarnings(choice, release),
       ...(breaking ? [breakingMigrationText(number, breaking)] : []),
@@ -203,7 +208,7 @@ async function chooseDestination(
     ],
   }
   const replacedOutputs = rollbackReplacements(latestRelease(releases), { ...release, description })
-  return { number, wanted, releases, backups, replacedOutputs }
+  return { number, components, wanted, releases, backups, replacedOutputs }
 }
 
 /** Performs a normal rolling rollback. Only this mode has a timeout, because the other modes must not be interrupted. */
@@ -211,7 +216,22 @@ async function rollBackPrograms(rollback: Rollback): Promise<CommandResult> {
   const { flags, changeContext, changeOptions } = rollback
   const timeoutMs = flags.timeout === undefined ? undefined : flags.timeout * 1_000
   const intent = rollback.intentWith({ confirmations: confirmationsOf(rollback, flags.yes === true), timeoutMs })
-  return resultOfPrograms(rollback, await runRelease(changeContext, intent, changeOptions))
+  const result = await runRelease(changeContext, intent, changeOptions)
+  if (result.state !== 'deployed' && result.state !== 'unchanged') return resultOfPrograms(rollback, result)
+  const outdated = await findOutdated(rollback).catch(mayFail())
+  const verdict = outdated ? withOutdatedVersion(result.verdict, outdated) : result.verdict
+  return resultOfPrograms(rollback, { ...result, verdict })
+}
+
+/** Finds a version that still fails beside the test pod of a killed command, unless the user has named only other components. */
+async function findOutdated({ flags, target, changeContext, context }: Rollback): Promise<OutdatedVersion | undefined> {
+  if (target.testPods === undefined) return undefined
+  const signal = context.interruption.force
+  const found = await findOutdatedVersions(
+    { ...changeContext, signal },
+    await target.observe({ isQuick: true, signal }),
+  )
+  return found.find(({ component }) => flags.component?.includes(component) ?? true)
 }
 
 /** Performs `--emergency`: deletes and recreates every workload, without asking for confirmation. */
@@ -284,11 +304,11 @@ async function resultOfPrograms(rollback: Rollback, result: DeployResult): Promi
   const { data, lines, ...rest } = deployResult(noted, target, addresses)
   const next = isDeployed
     ? [
-        `The rollback did not change your files. Fix or revert them, then run: ${windlass(['deploy', ...(flags.component ?? [])].join(' --component '))}`,
+        `The rollback did not change your files. Fix or revert them, then run: ${windlass(['deploy', ...rollback.components].join(' --component '))}`,
       ]
     : []
   const hasOlder = releases.some((one) => one.number < number && one.status === 'deployed' && !isHalfway(one, releases))
-  if (result.state === 'unchanged' && flags.release === undefined && hasOlder)
+  if (result.state === 'unchanged' && flags.release === undefined && hasOlder && result.verdict.next.length === 0)
     next.push(
       `Release ${number} is the same as what runs. Choose an older one from \`${windlass('history')}\`, then run: ${windlass('rollback NUMBER')}`,
     )

@@ -1,10 +1,11 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
-import { componentNames } from '@windlass/rollout/component-state'
+import { componentChange, componentNames } from '@windlass/rollout/component-state'
 import { readHistory } from '@windlass/rollout/history'
 import { presentRelease, readPresentRelease } from '@windlass/rollout/present-release'
 import type { Release } from '@windlass/rollout/release'
 import type { WantedRelease } from '@windlass/rollout/release-context'
 import { type RollbackChoice, skippedReleases } from '@windlass/rollout/rollback-destination'
+import { rollbackScope } from '@windlass/rollout/rollback-scope'
 import { type RollbackState, rollbackState } from '@windlass/rollout/rollback-state'
 import type { Stack } from '@windlass/stack/stack'
 import { refuseUnknownComponents, withComponents } from '@windlass/stack/with-components'
@@ -18,6 +19,11 @@ interface ChoiceFlags {
   readonly emergency: boolean
   readonly keepSecrets?: boolean | undefined
   readonly component?: readonly string[] | undefined
+}
+
+interface Access {
+  readonly target: OpenedTarget
+  readonly signal: AbortSignal
 }
 
 /** Reads all that the destination of a rollback depends on. */
@@ -40,11 +46,29 @@ export async function readRollbackChoice(flags: ChoiceFlags, target: OpenedTarge
   return { ...choice, only, present }
 }
 
+/** Limits the undoing of the last release to its own components, if an unfinished release before it has changed others. */
+export async function withinScope(
+  choice: RollbackChoice,
+  destination: Release,
+  access: Access,
+): Promise<{ readonly choice: RollbackChoice; readonly warnings: readonly string[] }> {
+  const scope = rollbackScope(choice.releases, destination)
+  const present = scope && (await readPresentRelease(access, scope.only))
+  if (scope === undefined || !present?.description) return { choice, warnings: [] }
+  const warnings = scope.spared
+    .filter(({ component }) => componentChange(destination, present, component).hasOtherVersion)
+    .map(
+      ({ component, release }) =>
+        `${component} stays as the unfinished release ${release} has left it. \`windlass rollback --component ${component}\` undoes that.`,
+    )
+  return { choice: { ...choice, only: scope.only, present }, warnings }
+}
+
 /** Returns what a rollback is to run. Its warnings say what does not go back. */
 export async function wantedByRollback(
   choice: RollbackChoice,
   destination: Release,
-  { target, signal }: { readonly target: OpenedTarget; readonly signal: AbortSignal },
+  { target, signal }: Access,
 ): Promise<WantedRelease> {
   const { storedValues } = target
   const state = await rollbackState(choice, destination, {

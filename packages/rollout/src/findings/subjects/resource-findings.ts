@@ -9,6 +9,7 @@ import { drifted } from '../../plan/resource/resource-change.ts'
 import { isFormerPolicy } from '../../plan/transition/former-policies.ts'
 import { isScaledToZero, type ReleaseWorkload, workloadsOf } from '../../plan/workloads.ts'
 import { type Finding, findingFor, withWorkload } from '../finding.ts'
+import { type OutdatedVersion, outdatedFinding } from '../outdated-versions.ts'
 import { earlierRunFindings } from '../scheduled-notes.ts'
 import { problemOf, replicaFindings } from './replica-findings.ts'
 
@@ -59,9 +60,14 @@ export function strandedFindings({ resources }: Observation): readonly Finding[]
   })
 }
 
-/** Test pods that run although no command does. */
-export function testPodFindings({ resources }: Observation): readonly Finding[] {
+/** Test pods that commands have left: those beside a failing version, and any other that still runs. */
+export function testPodFindings(
+  { resources }: Observation,
+  outdated: readonly OutdatedVersion[] = [],
+): readonly Finding[] {
   return resources.flatMap(({ component, testPod }) => {
+    const failing = outdated.find((one) => one.testPod === testPod?.name)
+    if (failing) return outdatedFinding(failing)
     if (testPod === undefined || hasCondition(testPod, 'terminating', 'down')) return []
     const facts = `the test pod ${testPod.name} was left behind, and runs with the real configuration until its deadline`
     return findingFor('left-over', { component, facts })

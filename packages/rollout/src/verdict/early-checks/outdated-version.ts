@@ -1,7 +1,6 @@
 import { readBaseline } from '../../gates/baseline-record.ts'
-import type { Judgement } from '../../routes/judge-response.ts'
-import type { ReplicaRequest } from '../../routes/replica-requests.ts'
-import { faultStatuses, works } from '../../routes/route-history.ts'
+import { isError, type ReplicaRequest } from '../../routes/replica-requests.ts'
+import { works } from '../../routes/route-history.ts'
 import { leastOutage } from '../../routes/samples.ts'
 import { roundMs } from '../requests/test-client.ts'
 import type { VerifiedRun } from '../verified-run.ts'
@@ -38,12 +37,6 @@ export async function findNewErrors(
   if (failed.length === 0) return []
   const { routesBeforeChange = [] } = await readBaseline(target.records, signal)
   return failed.filter(({ id }) => routesBeforeChange.includes(id))
-}
-
-/** Whether a response is wrong. A time-out, a 503 or a rate limit shows only that a program is busy. */
-function isError(test: ReplicaRequest, result: Judgement): boolean {
-  const { status = 0 } = result
-  return !works({ ...test, ...result }) && (faultStatuses.includes(status) || (status >= 200 && status < 300))
 }
 
 async function those(
