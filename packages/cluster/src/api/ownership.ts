@@ -79,3 +79,11 @@ export interface NamespaceScope {
 
 /** Marks a Deployment whose rollout Windlass holds, with the digest of the revision whose first pod it checks. */
 export const holdAnnotation = 'windlass.dev/held-revision'
+
+/** Lists the keys of a Secret whose values another tool has set, as with `kubectl patch`. */
+export function keysSetByOthers({ managedFields = [] }: LiveObject['metadata']): readonly string[] {
+  return managedFields
+    .filter(({ manager = '' }) => !manager.startsWith(fieldManager))
+    .flatMap(({ fieldsV1 }) => Object.keys(fieldsV1?.['f:data'] ?? {}))
+    .flatMap((field) => (field.startsWith('f:') ? field.slice('f:'.length) : []))
+}

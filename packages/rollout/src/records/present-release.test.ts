@@ -1,4 +1,4 @@
-import { componentsAsStored } from '@windlass/stack/stored-stack'
+import { componentsIn } from '@windlass/stack/stored-stack'
 import { digestOf } from '@windlass/target/canonical-json'
 import { withCondition } from '@windlass/target/observation'
 import type { Resource } from '@windlass/target/resource'
@@ -25,7 +25,12 @@ function resourcesAt(numbers: readonly number[]): Resource[] {
 
 function releaseOf(number: number, status: Release['status'], intent: Release['intent']): Release {
   const resources = resourcesAt(objects.map(() => number))
-  const shop = { kind: 'chart', version: `${number}.0.0`, objects: resources.map(({ body }) => body) }
+  const shop = {
+    kind: 'chart',
+    chart: 'oci://charts.test/shop',
+    version: `${number}.0.0`,
+    objects: resources.map(({ body }) => body),
+  }
   const described = { description: stackOf({ shop }), rendered: { resources, workloads: [] } }
   return { ...described, number, status, intent, environment: 'test', by: 'a test', createdAtMs: 0, operations: [] }
 }
@@ -43,7 +48,7 @@ test.each([
   const applied = resourcesAt(at)
   const readiness = withCondition({ state: 'ready', reason: 'Ready', detail: '', sinceMs: 0 })
   const present = presentRelease(releases, { resources: applied.map((one) => ({ ...one, readiness, replicas: [] })) })
-  expect(componentsAsStored(present?.description)['shop']).toMatchObject({
+  expect(componentsIn(present?.description)['shop']).toMatchObject({
     version: `${runs}.0.0`,
     objects: resourcesAt([runs, ...at.slice(1)]).map(({ body }) => body),
   })

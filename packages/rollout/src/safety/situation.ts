@@ -45,6 +45,7 @@ export interface Situation {
   readonly data: ReadonlyMap<string, DataState>
   /** What a release must not start unless the user accepts new data. Actions have none. */
   readonly emptyStarts?: readonly EmptyStart[] | undefined
+  readonly dataMoves?: readonly DataMove[] | undefined
   readonly migrations?: readonly LeftMigration[] | undefined
   /** The nodes' responses by resource id, for chains where readiness alone does not show which nodes the quorum needs. */
   readonly chains: ReadonlyMap<string, AskedChain>
@@ -68,6 +69,13 @@ export interface EmptyStart {
   readonly isHarmless: boolean
   /** The confirmed blocks that such a start gives up, because no other node can have them. */
   readonly lostBlocks?: { readonly replica: string; readonly what: string } | undefined
+}
+
+/** A workload that a release switches from one filled place to another. */
+export interface DataMove {
+  readonly holder: Holder
+  readonly from: readonly Claim[]
+  readonly to: readonly Claim[]
 }
 
 export function stateOf({ data }: Pick<Situation, 'data'>, claim: Claim): DataState {

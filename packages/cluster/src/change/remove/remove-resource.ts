@@ -12,6 +12,7 @@ import {
   digestAnnotation,
   fieldManager,
   formerStateAnnotation,
+  keysSetByOthers,
   type NamespaceScope,
   namespaceAnnotation,
   stackLabel,
@@ -99,7 +100,7 @@ async function mustStay(
   if (annotations['helm.sh/resource-policy'] === 'keep' || annotations[generatedAnnotation] === 'true') return true
   if (ownsVolumes({ id, body: live })) return true
   if (served.kind === 'ConfigMap') return hasUnappliedKeys(live)
-  return served.kind === 'Secret' && hasValuesOfOthers(live)
+  return served.kind === 'Secret' && keysSetByOthers(live.metadata).length > 0
 }
 
 /** Keys that were added by hand before an adoption have no manager at all. */
@@ -110,13 +111,6 @@ function hasUnappliedKeys(live: LiveObject & Partial<Record<'data' | 'binaryData
   if (applied === undefined) return false
   return (['data', 'binaryData'] as const).some((field) =>
     Object.keys(live[field] ?? {}).some((key) => applied[`f:${field}`]?.[`f:${key}`] === undefined),
-  )
-}
-
-function hasValuesOfOthers({ metadata: { managedFields = [] } }: LiveObject): boolean {
-  return managedFields.some(
-    ({ manager = '', fieldsV1 }) =>
-      !manager.startsWith(fieldManager) && Object.keys(fieldsV1?.['f:data'] ?? {}).some((key) => key !== '.'),
   )
 }
 

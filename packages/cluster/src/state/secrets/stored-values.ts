@@ -6,7 +6,7 @@ import { type AppliedResource, setValuesSuffix, storedValuesAnnotation } from '@
 import type { ISecret } from 'kubernetes-models/v1'
 import { listObjects } from '../../api/live/collection.ts'
 import type { Live } from '../../api/live/live-object.ts'
-import { fieldManager, type NamespaceScope } from '../../api/ownership.ts'
+import { keysSetByOthers, type NamespaceScope } from '../../api/ownership.ts'
 import { secretsApi } from '../secrets-api.ts'
 import { keptLabel } from './secret-keeper.ts'
 
@@ -52,9 +52,8 @@ export class StoredValues {
   /** The values in a Secret of the cluster that another tool has set, as with `kubectl patch`. No release may have them. */
   async setByOthers(secret: string, signal: AbortSignal): Promise<EncodedData> {
     const live = (await secretsApi(this.#scope).get(secret, signal, 'application/json')) as Live<ISecret> | undefined
-    const others = live?.metadata.managedFields?.filter(({ manager = '' }) => !manager.startsWith(fieldManager)) ?? []
-    const isOfOthers = (key: string) => others.some(({ fieldsV1 }) => fieldsV1?.['f:data']?.[`f:${key}`] !== undefined)
-    return Object.fromEntries(Object.entries(live?.data ?? {}).filter(([key]) => isOfOthers(key)))
+    const keys = live ? keysSetByOthers(live.metadata) : []
+    return Object.fromEntries(Object.entries(live?.data ?? {}).filter(([key]) => keys.includes(key)))
   }
 
   /** Finds the keys whose values match, and compares those with the Secrets in the cluster. */

@@ -14,7 +14,7 @@ import {
 } from '../../records/history.ts'
 import { withPresentOthers } from '../../records/present-release.ts'
 import type { DescribedRelease, Release } from '../../records/release.ts'
-import { findStaleStarts } from '../../safety/data/data-moves.ts'
+import { findDataMoves, findStaleStarts } from '../../safety/data/data-moves.ts'
 import { findEmptyStarts } from '../../safety/data/empty-starts.ts'
 import { readSituation } from '../../safety/read-situation.ts'
 import type { ReleaseFacts } from '../../safety/release/release-facts.ts'
@@ -79,16 +79,17 @@ export async function gatherFacts(
   ])
 
   const isExempt = isRollback || dueUpgrade !== undefined
+  const dataMoves = findDataMoves(asSeen, rendered)
   const emptyStarts = [
     ...findEmptyStarts(asSeen, wanted).map((start) => (isExempt ? asWarning(start) : start)),
-    ...(isRollback ? findStaleStarts(asSeen, rendered) : []),
+    ...(isRollback ? findStaleStarts(asSeen, dataMoves) : []),
   ]
   const chains = once(() => observeChains({ target, clock, signal, rendered, observation }))
   // Chains may already follow the rules of a later, unfinished release instead of those of the current one.
   const restorable = running && (await restorableRelease({ current: running, releases, observation, chains }))
   const facts: Omit<ReleaseFacts, 'plan'> = {
     changeContext: context,
-    situation: { ...asSeen, observation, emptyStarts },
+    situation: { ...asSeen, observation, emptyStarts, dataMoves },
     rendered,
     description,
     observation,

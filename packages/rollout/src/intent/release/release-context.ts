@@ -51,7 +51,7 @@ export interface ReleaseRun extends LockedContext, Pick<WantedRelease, 'keptInUn
   /** What keeps the release from being rolled back, whatever its fault is. */
   readonly obstacles: Pick<Circumstances, 'isPastHalt' | 'followsRestore' | 'onlyResumes' | 'isRollbackOff'>
   /** The ids of the workloads that the release switches to a copy of their data. */
-  readonly movedWorkloads: readonly string[]
+  readonly movedWorkloads: readonly string[] | undefined
   readonly journal: Journal
   readonly migrations: Migrations
   /**

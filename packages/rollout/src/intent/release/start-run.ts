@@ -15,7 +15,6 @@ import { recordMissedHalts } from '../../records/missed-halts.ts'
 import { type Release, recordName } from '../../records/release.ts'
 import { forgetRestoredJobs } from '../../records/restored-jobs.ts'
 import { Migrations } from '../../run/migrations.ts'
-import { findDataMoves } from '../../safety/data/data-moves.ts'
 import { haltAfter } from '../../safety/release/halt-rules.ts'
 import { backUpInRelease } from './data/backup-steps.ts'
 import { fallbackRelease, stoppedFallback } from './fallback-release.ts'
@@ -86,7 +85,7 @@ export async function recordRelease(
       onlyResumes: fallback?.isContinued,
       isRollbackOff: options.rollbackOnFailure === false || plan.ends === 'applied',
     },
-    movedWorkloads: findDataMoves(draft.situation, plan.rendered).map(({ holder }) => holder.resource),
+    movedWorkloads: draft.situation.dataMoves?.map(({ holder }) => holder.resource),
     journal: new Journal({ ...locked, release: release.number }),
     migrations: new Migrations(release, good, before),
     removals: lastRemovals(plan, before),

@@ -5,6 +5,7 @@ import { maySign } from '@windlass/interfaces/signing'
 import { isDatabaseImage } from '@windlass/stack/database-images'
 import { componentsIn, type StoredComponent } from '@windlass/stack/stored-stack'
 import { type Claim, claimsInWords, type Holder, movedMountPoint } from '@windlass/target/claim'
+import type { Rendered } from '@windlass/target/resource'
 import { processBody } from '@windlass/target/resource-body'
 import { isProcessSet } from '@windlass/target/resource-id'
 import { lastDeployed } from '../../records/history.ts'
@@ -137,7 +138,12 @@ function predecessorsOf(holder: Holder, situation: Situation, wanted: DescribedR
 
 /** Returns the filled places of a workload that nothing in the release uses. */
 function leftClaims(holder: Holder, situation: Situation): readonly Claim[] {
-  return dataExcept(dataOf(situation, holder), placesOf(situation.wanted)).filter((one) => isFilled(situation, one))
+  return filledExcept(situation, holder, placesOf(situation.wanted))
+}
+
+/** Returns the filled places of a workload that are not among `others`. */
+export function filledExcept(situation: Situation, holder: Holder, others: readonly Claim[]): readonly Claim[] {
+  return dataExcept(dataOf(situation, holder), others).filter((one) => isFilled(situation, one))
 }
 
 function placesOf(holders: readonly Holder[]): readonly Claim[] {
@@ -197,12 +203,18 @@ function movedCluster(holder: Holder, { releases = [] }: Situation, wanted: Desc
 }
 
 /** Returns the PGDATA of a compose service, which is empty for the default of the image. */
-function pgdataOf({ name, resource }: Holder, release: DescribedRelease | undefined): string | undefined {
-  if (!isProcessSet(resource)) return undefined
-  const { replicas = [] } = processBody(release?.rendered.resources.find(({ id }) => id === resource)?.body)
-  const container = replicas.find(({ compose }) => compose?.service === name)?.compose
-  if (container === undefined || !isDatabaseImage(container.image)) return undefined
+function pgdataOf(holder: Holder, release: DescribedRelease | undefined): string | undefined {
+  const container = databaseContainerOf(holder, release?.rendered)
+  if (container === undefined) return undefined
   return (container.variables['PGDATA'] ?? '').replace(/^\/var\/lib\/postgresql\/(data|\d+\/docker)\/?$|\/$/, '')
+}
+
+/** Returns the container of a compose service, if it has the image of a database. */
+export function databaseContainerOf({ name, resource }: Holder, rendered: Rendered | undefined) {
+  if (!isProcessSet(resource)) return undefined
+  const { replicas = [] } = processBody(rendered?.resources.find(({ id }) => id === resource)?.body)
+  const container = replicas.find(({ compose }) => compose?.service === name)?.compose
+  return container && isDatabaseImage(container.image) ? container : undefined
 }
 
 /** Whether a component gets its data back by itself, or is a development chain. Nodes of other clients sync from their network. */

@@ -53,8 +53,7 @@ async function circumstancesOf(run: VerifiedRun, fault: Fault): Promise<Circumst
 async function movedData(run: VerifiedRun, fault: Fault): Promise<string | undefined> {
   const { target, plan, wayBack, signal, lost = signal } = run
   const moved = plan.rendered.resources.filter(
-    ({ id, component }) =>
-      wayBack?.movedWorkloads?.includes(id) && (fault.resource ? id !== fault.resource : component !== fault.component),
+    (one) => wayBack?.movedWorkloads?.includes(one.id) && !isAtFault(one, fault),
   )
   if (moved.length === 0) return undefined
   const observation = await target.observe({ isQuick: true, signal: lost }).catch(mayFail())
@@ -62,6 +61,10 @@ async function movedData(run: VerifiedRun, fault: Fault): Promise<string | undef
   return moved.find(
     ({ id, digest }) => !observation || replicasOf(id).some((one) => one.digest === digest && serves(one)),
   )?.component
+}
+
+function isAtFault({ id, component }: Pick<ObservedResource, 'id' | 'component'>, fault: Fault): boolean {
+  return fault.resource === undefined ? component === fault.component : id === fault.resource
 }
 
 /** Only the restart for an edit has a difference of its own. */
@@ -92,10 +95,8 @@ async function replacesWorkingService(run: VerifiedRun, fault: Fault): Promise<b
   const { resources } = wayBack.destination.rendered
   const newReplicasOf = ({ id, replicas }: ObservedResource) =>
     replicas.filter(({ digest }) => digest !== resources.find((one) => one.id === id)?.digest)
-  const isAtFault = ({ id, component }: ObservedResource) =>
-    fault.resource === undefined ? component === fault.component : id === fault.resource
   const isDown = (workload: ObservedResource) =>
-    (isAtFault(workload) || workload.readiness.state === 'failed') && !newReplicasOf(workload).some(serves)
+    (isAtFault(workload, fault) || workload.readiness.state === 'failed') && !newReplicasOf(workload).some(serves)
   const works = ({ workloads }: BrokenRequest) => {
     const updated = observation.resources.filter(
       (one) => workloads.some(({ id }) => id === one.id) && newReplicasOf(one).length > 0,
