@@ -4,6 +4,7 @@ import { extendTarget } from '../../testing/extend-target.ts'
 import { goodBody, simulatedResource } from '../../testing/simulated-body.ts'
 import { stackOf, workload } from '../../testing/simulated-release.ts'
 import { simulate } from '../../testing/simulation.ts'
+import { healthOf } from '../findings/health.ts'
 import { returnTo } from '../intent/release-intent.ts'
 import { releaseFormat } from '../records/release.ts'
 import type { RolloutEvent } from '../run/rollout-event.ts'
@@ -60,5 +61,13 @@ describe('a watcher of an earlier version in a cluster', () => {
       code: 'ROLLOUT_WATCHER_OUTDATED',
     })
     expect([await image(), await releases()]).toEqual(['old', before])
+  })
+
+  test('lets a rollback go on, after which that and the status call it blind', async () => {
+    const { rollBack, events, context } = await withOldWatcher()
+    expect(await rollBack()).toMatchObject({ state: 'deployed' })
+    expect(events.filter(({ type }) => type === 'watcher-blind')).toHaveLength(1)
+    const reasons = [{ reason: expect.stringContaining('watcher is blind') }]
+    expect(await healthOf(context)).toMatchObject({ state: 'degraded', reasons })
   })
 })
