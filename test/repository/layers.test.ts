@@ -45,6 +45,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'backups',
     'launch',
     'compose',
+    'conversions',
     'code',
     'images',
     'logs',

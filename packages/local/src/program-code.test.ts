@@ -8,7 +8,7 @@ import type { Resource } from '@windlass/target/resource'
 import { describe, expect, test } from 'vitest'
 import { killProcesses } from '../testing/kill-processes.ts'
 import { type LocalPlace, makeLocalPlace, processesOf } from '../testing/local-place.ts'
-import { pruneCode } from './code/code-store.ts'
+import { pruneEarlierCopies } from './conversions/code-copies.ts'
 import { unverifiedFiles } from './in-place/unverified-files.ts'
 import { recordFormerRoot } from './state/moves.ts'
 
@@ -436,7 +436,7 @@ describe('what format 3 has left', () => {
     await using project = await makeProject({ 's.js': '' }, [node, 's.js'])
     const [unchanged, written] = [storeCopy(project, 'one'), storeCopy(project, 'two')]
     fs.writeFileSync(join(written.directory, 'orders.json'), '[1]')
-    pruneCode(project.home)
+    pruneEarlierCopies(project.home)
     expect([unchanged, written].map(({ directory }) => fs.existsSync(directory))).toEqual([false, true])
     expect(project.target.notes('/')).toEqual([expect.stringContaining(written.directory.slice(1))])
   })

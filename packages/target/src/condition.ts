@@ -86,6 +86,7 @@ export function blocked(by: Blocker): Condition {
 
 const conditionsByReason: Readonly<Record<string, Condition>> = {
   Ready: { kind: 'ready' },
+  LastCheckFailed: { kind: 'ready', hasFailedLastCheck: true },
   Starting: { kind: 'starting' },
   External: { kind: 'external' },
   Adopted: { kind: 'unsupervised' },

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { chmodSync, cpSync, existsSync, globSync, rmSync, utimesSync } from 'node:fs'
+import { chmodSync, cpSync, existsSync, globSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { homeAt } from '../../../packages/local/src/files/home.ts'
@@ -9,7 +9,7 @@ import { unitCommand } from '../../../packages/local/src/server/systemd-unit.ts'
 import { Place } from '../../support/harness/place.ts'
 import { programProject, serverAnswering } from '../../support/harness/program-project.ts'
 
-/** Without a usable state directory, builds go where version 0.3.0 had them. */
+/** Without a usable state directory, builds go into the project. */
 const inProject = { XDG_STATE_HOME: '/dev/null' }
 
 test('a member of a workspace gets the root and its dependencies, and nothing else', async () => {
@@ -64,16 +64,16 @@ test('a build is made again if it is missing, and only its own project deletes i
   expect(existsSync(join(directory, '..'))).toBe(false)
 })
 
-test('a deployed component that loads the packages of the project stays there, and is not verified', async () => {
+test('a build inside the project that loads the packages there is not verified', async () => {
   await using place = await Place.make()
   const { describe, windlass } = programProject(place)
   place.write('node_modules/greeting/index.js', "module.exports = 'hello'")
   place.write('api/package.json', '{ "dependencies": { "greeting": "1" } }')
   place.write('api/main.js', serverAnswering("require('greeting')"))
   describe({ prepare: [] })
-  expect(await windlass('deploy', inProject)).toContain('Set XDG_STATE_HOME')
-  place.write('api/edit', '')
-  expect(await windlass('deploy')).toMatch(/^0 .*not verified: api loads greeting from outside its release/s)
+  expect(await windlass('deploy', inProject)).toMatch(
+    /^0 .*Set XDG_STATE_HOME.*not verified: api loads greeting from outside its release/s,
+  )
 })
 
 test('a build without its workspace stays until it changes, and a rollback to it is not verified', async () => {
@@ -84,7 +84,6 @@ test('a build without its workspace stays until it changes, and a rollback to it
   describe({ prepare: [] })
   await windlass('deploy', inProject)
   place.write('pnpm-workspace.yaml', 'packages: [api]')
-  utimesSync(join(place.directory, 'pnpm-workspace.yaml'), 0, 0)
   expect(await windlass('deploy')).toContain('nothing to do')
   place.write('api/edit', '')
   await windlass('deploy')
@@ -93,6 +92,24 @@ test('a build without its workspace stays until it changes, and a rollback to it
   rmSync(join(place.directory, 'api/edit'))
   expect(await windlass('deploy')).toContain('is verified')
   expect(await get()).not.toContain(place.directory)
+})
+
+test('a job that was built without its workspace runs again only for a later edit of that', async () => {
+  await using place = await Place.make()
+  const { windlass } = programProject(place)
+  const job = { kind: 'job', directory: 'job', run: ['node', 'main.js'], prepare: [] }
+  place.write('windlass.yaml', JSON.stringify({ name: 'shop', components: { job } }))
+  place.write('job/package.json', '{}')
+  place.write('job/main.js', "require('node:fs').appendFileSync(process.env.WINDLASS_DATA_DIR + '/runs', '.')")
+  const runsAfterDeploy = async (environment = {}) => {
+    expect(await windlass('deploy', environment)).toMatch(/^0 /)
+    return place.read('home/data/job-0/runs')
+  }
+  expect(await runsAfterDeploy(inProject)).toBe('.')
+  place.write('pnpm-workspace.yaml', 'packages: [job]')
+  expect([await runsAfterDeploy(), await runsAfterDeploy()]).toEqual(['.', '.'])
+  place.write('pnpm-workspace.yaml', 'packages: [job, other]')
+  expect(await runsAfterDeploy()).toBe('..')
 })
 
 test('a release has its own programs, and of those in the checkout only node', async () => {
@@ -123,20 +140,6 @@ test('a release has its own programs, and of those in the checkout only node', a
   expect(response).not.toContain(place.directory)
   expect(await windlass('deploy')).toMatch(/^0 /)
   expect(await get()).toBe(response)
-})
-
-test('a deployed component whose script calls a program of the checkout keeps it', async () => {
-  await using place = await Place.make()
-  const { describe, windlass } = programProject(place)
-  place.write('node_modules/.bin/lint', '#!/bin/sh\n')
-  chmodSync(join(place.directory, 'node_modules/.bin/lint'), 0o755)
-  place.write('api/main.js', serverAnswering('1'))
-  place.write('api/build.sh', 'lint')
-  const ofScript = { PATH: `${place.directory}/node_modules/.bin:${process.env['PATH']}` }
-  describe({ prepare: [['lint']] })
-  expect(await windlass('deploy', { ...ofScript, ...inProject })).toMatch(/^0 .*api uses \S+lint from your checkout/s)
-  describe({ prepare: [['sh', 'build.sh']] })
-  expect(await windlass('deploy', ofScript)).toMatch(/^0 /)
 })
 
 test('the command of the boot unit starts a build without any variable, and never builds', async () => {

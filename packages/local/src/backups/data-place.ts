@@ -21,7 +21,7 @@ export function dataPlaceOf(directory: string): DataPlace {
     throw new CodedError('LOCAL_BACKUP_FAILED', `The volume ${name} does not exist.`, {
       hint: 'Restore it with `windlass restore`.',
     })
-  // The volume has no record yet if a restore or an earlier version of Windlass (up to format 4) created it.
+  // The volume has no record yet if a restore created it.
   recordVolumeMade(directory)
   return { directory: path, prefix }
 }

@@ -89,7 +89,7 @@ async function restoreOwnership({ home }: BackupContext, { backup, claim, direct
   }
 }
 
-/** The copies of earlier versions (up to format 4) do not know the mode of their top directory. */
+/** A copy that does not record the mode of its top directory gets that of the present data. */
 async function presentOwnership(dataDirectory: string) {
   const place = presentPlaceOf(dataDirectory)
   return place && (await dataTool({ kind: 'read-ownership', directories: [place.directory] }, place)).ownerships?.[0]

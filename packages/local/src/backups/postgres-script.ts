@@ -1,5 +1,5 @@
 /*
- * Adapts the output of pg_dumpall while it is read, so that the dumps of versions before 0.4.0 benefit too. It only adds statements.
+ * Adapts the output of pg_dumpall while it is read, so that the stored dump stays as it was written. It only adds statements.
  * Text is handled as Latin-1, which keeps every byte of any encoding.
  */
 

@@ -11,7 +11,6 @@ import { fileAt, hashFile, hashSource } from '../files/file-facts.ts'
 import { fileOfName, type Home } from '../files/home.ts'
 import { defineFile } from '../files/record-file.ts'
 import { readReferringDocuments } from '../files/referring-documents.ts'
-import { pruneEarlierCopies } from './earlier-copies.ts'
 import { isSource } from './file-kinds.ts'
 import {
   type CodeFile,
@@ -162,7 +161,6 @@ export function pruneCode(home: Home): void {
   }
   for (const name of listFiles(filesOf(home)))
     if (/^[0-9a-f]{64}$/.test(name) && !needed.has(name)) deleteOwn(storedFile(home, name))
-  pruneEarlierCopies(home, referred)
 }
 
 /** Deletes the whole store, once the history is gone. What programs wrote there stays. */

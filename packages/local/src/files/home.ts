@@ -51,7 +51,7 @@ const directories = [
  * | `programs/written.json` | supervisor | the user's files that programs write |
  * | `programs/releases/<component>/<hash>/` | commands | the records of one build, whose files are outside the project |
  * | `programs/run/<replica>/` | supervisor | where a replica runs while its own directory holds other code |
- * | `programs/kept/`, `programs/<hash>/` | processes | data that may exist nowhere else; the second is of format 3 |
+ * | `programs/kept/`, `programs/<hash>/` | processes | data that may exist nowhere else; for the second, see `conversions/code-copies.ts` |
  * | `secrets/<name>-<hash>` | commands | value of a secret, 0600 |
  * | `logs/<replica>.log` | relays | output of the current run |
  * | `logs/<replica>.log.<run>.<part>` | supervisor | earlier runs, and earlier parts of a run with much output |

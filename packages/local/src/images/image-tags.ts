@@ -39,15 +39,11 @@ function containerSetsOf(home: Home, release: string): readonly ProcessSet[] {
 function removeTags(home: Home, dropped: readonly ProcessSet[], references: () => string): void {
   const runtime = dropped.length > 0 ? ifReadable(() => findContainerRuntime('A release has images')) : undefined
   if (runtime === undefined) return
-  // The tags of earlier versions (up to format 6) do not name their home, so only a release shows whose they are.
-  const unmarked = dropped
-    .flatMap(({ replicas }) => replicas.flatMap(({ compose }) => compose ?? []))
-    .map(({ project, service, imageId = '' }) => `windlass/${project}-${service}:${imageId.slice(0, 12)}`.toLowerCase())
   const needed = references()
   const listed = askRuntime(runtime, ['images', '--format={{.Repository}}:{{.Tag}}'])?.split('\n') ?? []
   const unneeded = listed.filter((name) => {
-    const [, tag, id = ''] = /^(?:localhost\/)?((?:0\.)?windlass\/[^:]+:([0-9a-f]{12}).*)$/.exec(name) ?? []
-    return tag !== undefined && (tag.endsWith(ownTagSuffix(home)) || unmarked.includes(tag)) && !needed.includes(id)
+    const id = /^(?:localhost\/)?(?:0\.)?windlass\/[^:]+:([0-9a-f]{12})/.exec(name)?.[1]
+    return id !== undefined && name.endsWith(ownTagSuffix(home)) && !needed.includes(id)
   })
   if (unneeded.length > 0) askRuntime(runtime, ['rmi', ...unneeded])
 }

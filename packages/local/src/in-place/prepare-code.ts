@@ -1,13 +1,10 @@
-import { statSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { resolve } from 'node:path'
 import { digestOf } from '@windlass/target/canonical-json'
 import type { ProcessSet } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
 import { lastVersionOf } from '../code/applied-version.ts'
-import { earlierCode } from '../code/earlier-copies.ts'
 import { dotenvFiles, isDotenv } from '../code/file-kinds.ts'
 import {
-  type CodeChange,
   type CodeRule,
   codeDirectory,
   contentOf,
@@ -18,13 +15,12 @@ import {
 import { isInstalledProgram } from '../code/named-files.ts'
 import { type PresentCode, readCode } from '../code/read-code.ts'
 import { WrittenFiles } from '../code/written-files.ts'
-import { fileAt } from '../files/file-facts.ts'
-import { fileOfName, type Home } from '../files/home.ts'
+import { lacksOnlyUnstoredFiles } from '../conversions/code-digests.ts'
+import type { Home } from '../files/home.ts'
 import { type DesiredSet, readDesiredSet } from '../state/desired-set.ts'
 import { runsFromRelease } from '../state/release-directories.ts'
 import { processSetOf } from '../state/render-desired.ts'
 import type { RevisionRecord } from '../state/revision-record.ts'
-import { readSetStatus } from '../state/set-status.ts'
 import type { StartRules } from '../state/start-rules.ts'
 import { presentWrites } from './present-writes.ts'
 
@@ -62,7 +58,7 @@ export interface CodeOptions {
 /** The code to deploy for one resource. */
 export interface PreparedCode {
   readonly content: string | undefined
-  /** The files of `content`; omitted if they are only stored in the format of an earlier version (up to format 3). */
+  /** The files of `content`; omitted if the running code is kept, and the store lacks it. */
   readonly manifest: Manifest | undefined
   /** The files as they are on disk, compared with those that were deployed last. */
   readonly present: PresentCode
@@ -99,20 +95,11 @@ export async function prepareCode(
   const facts = { present, known, written }
   const isKept = options.changing?.includes(component) === false && desired !== undefined && hasCommand(desired, set)
   if (before && isKept) return { ...facts, content: before.content, manifest: known }
-  // Earlier versions of Windlass (up to format 4) did not store a `.env`, although the program had read it.
-  const wasRead = ({ path, from }: CodeChange) =>
-    from === undefined &&
-    dotenvFiles.includes(path) &&
-    !known?.rule.command.includes(path) &&
-    (desired === undefined || (fileAt(join(rule.directory, path))?.mtimeMs ?? 0) < startOf(home, desired))
-  if (before && known && present.changes.every(wasRead) && known.packages === present.manifest.packages)
-    return { ...facts, content: before.content, manifest: present.manifest }
-  const isTakenOver = desired && before && !known && (await isUnchangedSinceStart(home, desired, present.manifest))
-  return {
-    ...facts,
-    content: isTakenOver ? before.content : shownContent(present.manifest, options.revisions),
-    manifest: present.manifest,
-  }
+  const isUnchanged =
+    known !== undefined && present.changes.length === 0 && known.packages === present.manifest.packages
+  const keepsDigest = before && (isUnchanged || (await lacksOnlyUnstoredFiles(home, desired, facts)))
+  const content = keepsDigest ? before.content : shownContent(present.manifest, options.revisions)
+  return { ...facts, content, manifest: present.manifest }
 }
 
 /**
@@ -147,29 +134,4 @@ function hasCommand({ applied: [first] }: DesiredSet, set: ProcessSet): boolean 
   const { entry, directory, arguments: words = [] } = first?.launch ?? {}
   const isSame = (word: string, index: number) => word === words[index] || word.includes('$(')
   return entry === set.program && directory === set.directory && set.arguments.every(isSame)
-}
-
-/**
- * Whether the files are unchanged since an earlier version of Windlass (up to format 4) started the program. Earlier versions stored few
- * files or none, so the other files are judged by their modification time.
- */
-async function isUnchangedSinceStart(home: Home, desired: DesiredSet, { rule, files }: Manifest): Promise<boolean> {
-  const launch = desired.applied[0]?.launch
-  const earlier = launch && (await earlierCode({ home, content: launch.content, rule, program: launch }))
-  const stored = earlier?.manifest.files ?? {}
-  const startedAtMs = startOf(home, desired)
-  const isOld = (name: string) =>
-    (fileAt(resolve(rule.directory, name))?.mtimeMs ?? Number.POSITIVE_INFINITY) < startedAtMs
-  return (
-    Object.entries(stored).every(([name, { hash }]) => (files[name] ? files[name].hash === hash : isOld(name))) &&
-    Object.keys(files).every((name) => name in stored || isOld(name))
-  )
-}
-
-/** When the oldest process of a set started, in milliseconds since the epoch. */
-function startOf(home: Home, { id }: DesiredSet): number {
-  const starts = readSetStatus(home, id)?.replicas.flatMap(({ startedAtMs }) => startedAtMs ?? []) ?? []
-  return starts.length > 0
-    ? Math.min(...starts)
-    : (statSync(join(home.desired, fileOfName(id)), { throwIfNoEntry: false })?.mtimeMs ?? 0)
 }

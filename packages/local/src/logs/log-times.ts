@@ -57,7 +57,7 @@ export function writeMarks(logPath: string, marks: readonly TimeMark[]): void {
   writeFileSync(timesPathOf(logPath), header + marks.map(markText).join(''), { mode: 0o600 })
 }
 
-/** The marks that cover a range of a log, oldest first. A log of an earlier version of Windlass (up to format 4) has none. */
+/** The marks that cover a range of a log, oldest first. A log may have none. */
 export function marksOfRange(logPath: string, startBytes: number, endBytes: number): TimeMark[] {
   const count = markCount(logPath)
   if (count === 0) return []

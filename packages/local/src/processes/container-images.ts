@@ -75,10 +75,7 @@ export function keepServiceImage(home: Home, runtime: ContainerRuntime, containe
   if (imageId === undefined) return true
   const name = ownTag(home, serviceRepository(container), imageId.slice(0, 12))
   if (imageIdOf(runtime, name) !== undefined) return true
-  if (askRuntime(runtime, ['tag', imageId, name]) === undefined) return imageIdOf(runtime, imageId) !== undefined
-  // Earlier versions used this name, which sorts after most others.
-  askRuntime(runtime, ['rmi', name.replace(/^0\./, '')])
-  return true
+  return askRuntime(runtime, ['tag', imageId, name]) !== undefined || imageIdOf(runtime, imageId) !== undefined
 }
 
 /** Returns the ID of an image without `sha256:`, or `undefined` if the engine lacks it. */

@@ -94,7 +94,7 @@ export async function buildRelease(build: PlannedBuild, context: BuildContext): 
 function placeBuild(path: string, { component, buildsRoot }: PlannedBuild, { report }: BuildContext): string {
   mkdirSync(path, { recursive: true })
   try {
-    if (buildsRoot !== undefined) return createLocation(path, buildsRoot)
+    return createLocation(path, buildsRoot)
   } catch (error) {
     // A system account may have no home directory.
     if (!['EACCES', 'EPERM', 'EROFS', 'ENOENT', 'ENOTDIR'].includes(systemCode(error) ?? '')) throw error

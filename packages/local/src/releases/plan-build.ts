@@ -6,15 +6,14 @@ import type { ProcessSet } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
 import { lastVersionOf } from '../code/applied-version.ts'
 import { dotenvFiles } from '../code/file-kinds.ts'
+import { withEarlierDigest } from '../conversions/build-digests.ts'
 import { fileAt, ifReadable, isInside, realDirectory } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
 import { appliedRelease, type DesiredSet, readDesiredSet } from '../state/desired-set.ts'
 import {
   type BuiltRelease,
-  readBuildRecord,
   readBuiltRelease,
   releasePath,
-  releasesBeside,
   type SourceRule,
   type Sources,
 } from '../state/release-directories.ts'
@@ -22,9 +21,8 @@ import { processSetOf } from '../state/render-desired.ts'
 import type { RevisionRecord } from '../state/revision-record.ts'
 import { resolveSecrets, runningSecret } from '../state/secret-files.ts'
 import { buildsRootOf } from './build-location.ts'
-import { needsCheckout, reachedWorkspace } from './checkout-reach.ts'
 import { sourcesRefused } from './list-sources.ts'
-import { type PresentSources, readSources, sourceChanges } from './read-sources.ts'
+import { type PresentSources, readSources } from './read-sources.ts'
 import { findWorkspace } from './workspace.ts'
 
 /** The inputs of one build. It holds secret values, so it is never stored. */
@@ -41,8 +39,8 @@ export interface PlannedBuild extends PresentSources {
   readonly keepsFiles: boolean
   /** The release that the component runs now. */
   readonly previous: BuiltRelease | undefined
-  /** The directory below which it is built; undefined if it has to stay in the project. */
-  readonly buildsRoot: string | undefined
+  /** The directory below which it is built. */
+  readonly buildsRoot: string
 }
 
 interface PlanBuildOptions {
@@ -70,64 +68,26 @@ export async function planBuild(resource: Resource, options: PlanBuildOptions): 
   const lastContent = lastVersionOf(home, component, running)?.content
   const last = readBuiltRelease(releasePath(home, id, lastContent))
   const ownRule = ruleOf(set, options)
-  const workspace = await findWorkspace(ownRule.directory, set)
   const kept =
     keepsSources && previous && selectionOf(previous.sources.rule) === selectionOf(ownRule)
       ? previous.sources
       : undefined
-  // Sources that were read without their workspace cannot be built outside it.
-  const lacksWorkspace = kept !== undefined && workspace !== undefined && kept.rule.workspace === undefined
-  const staysInProject = lacksWorkspace || (last !== undefined && needsCheckout(last, set, workspace !== undefined))
-  const rule = staysInProject ? ownRule : { ...ownRule, workspace }
+  const rule = { ...ownRule, workspace: await findWorkspace(ownRule.directory, set) }
   const { sources, keys } = kept ? { sources: kept, keys: [] } : await readSources(home, rule, last?.sources)
   refuseAbsolutePaths(component, set, sources)
   const { [runsForVariable]: _, [outputsFileVariable]: __, ...own } = set.environment
   const variables = { ...own, ...set.replicas[0]?.environment }
   const secretVariables = secretVariablesOf({ component, set, running }, options)
-  const buildsRoot = staysInProject ? undefined : buildsRootOf(options.environment)
+  const buildsRoot = buildsRootOf(options.environment)
   const inputs = { id, component, set, sources, keys, variables, secretVariables, keepsFiles, previous, buildsRoot }
   const build = { ...inputs, content: contentOf(inputs, options) }
-  const mayPredateWorkspaces =
-    rule.workspace !== undefined && lastContent !== undefined && lastContent !== build.content
-  if (!mayPredateWorkspaces) return build
-  return (await keepWithoutManifests(build, lastContent, options)) ?? keepIfUnchanged(build, lastContent, options)
-}
-
-/** Keeps an unchanged build that version 0.4.0 made without the manifests of other members, so that an upgrade restarts nothing. */
-async function keepWithoutManifests(
-  build: PlannedBuild,
-  content: string,
-  options: PlanBuildOptions,
-): Promise<PlannedBuild | undefined> {
-  const { rule } = build.sources
-  if (!rule.workspace?.manifests.length) return undefined
-  const { sources } = await readSources(
-    options.home,
-    { ...rule, workspace: { ...rule.workspace, manifests: [] } },
-    build.sources,
-  )
-  return contentOf({ ...build, sources }, options) === content ? { ...build, sources, content } : undefined
-}
-
-/** Keeps the digest of an unchanged build that version 0.3.0 made without the workspace, so that an upgrade restarts nothing. */
-async function keepIfUnchanged(build: PlannedBuild, content: string, options: PlanBuildOptions): Promise<PlannedBuild> {
-  const { home } = options
-  const { rule, files } = build.sources
-  const { sources } = await readSources(home, { ...rule, workspace: undefined }, build.sources)
-  if (contentOf({ ...build, sources }, options) !== content) return build
-  const path = releasePath(home, build.id, content)
-  const record = readBuildRecord(path)
-  // A missing build is made again under its former digest, but with the workspace.
-  if (record?.sources.rule.workspace)
-    return sourceChanges(record.sources, build.sources).length > 0 ? build : { ...build, content }
-  const built = readBuiltRelease(path)
-  if (built === undefined) return { ...build, content }
-  // A rollback to such a build is not verified, and advises a deploy of the same code.
-  const isRolledBackTo = releasesBeside(home, path).some(({ builtAtMs }) => builtAtMs > built.builtAtMs)
-  if (isRolledBackTo && build.set.restart.policy === 'always' && reachedWorkspace(built)) return build
-  const isEdited = (name: string) =>
-    !(name in sources.files) && (fileAt(join(rule.directory, name))?.mtimeMs ?? 0) > built.builtAtMs
-  return Object.keys(files).some(isEdited) ? build : { ...build, sources, content }
+  if (lastContent === undefined || lastContent === build.content) return build
+  const read = async (other: SourceRule) => {
+    const found = await readSources(home, other, sources)
+    return { sources: found.sources, content: contentOf({ ...inputs, ...found }, options) }
+  }
+  const isService = set.restart.policy === 'always'
+  return { ...build, ...(await withEarlierDigest(build, { ...options, id, content: lastContent, isService, read })) }
 }
 
 function contentOf(

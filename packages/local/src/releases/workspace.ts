@@ -69,7 +69,7 @@ export function isWorkspaceRoot(directory: string): boolean {
 }
 
 /** Lists the dependencies of all kinds in the package.json of a directory, as names with their version ranges. */
-export function dependenciesIn(directory: string): readonly (readonly [string, string])[] {
+function dependenciesIn(directory: string): readonly (readonly [string, string])[] {
   const manifest = packageIn(directory)
   return dependencyFields
     .flatMap((field) => Object.entries(Object(manifest[field])))

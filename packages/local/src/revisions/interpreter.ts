@@ -34,7 +34,7 @@ export function interpreterOf(set: ProcessSet, running: DesiredSet | undefined, 
   const lasting = path.split(delimiter).filter((directory) => !yarnWrappers.test(directory))
   const present = findOnPath(name, lasting.join(delimiter)) ?? findOnPath(name, path)
   const inherited = running?.applied[0]?.launch.entry === set.program ? running.inherited : {}
-  // Earlier versions of Windlass (up to format 4) recorded only the PATH.
+  // Without an interpreter on record, the program has the one on the PATH that it was started with.
   const {
     PATH: recordedPath = path,
     [interpreterVariable]: recorded = recordedPath === path ? present : findOnPath(name, recordedPath),

@@ -99,7 +99,7 @@ function mayReplaceStopped({ revisions }: SecretContext, { resource, secret, var
   const ofDotenv = revisions.baselineOf(dotenvId).parts
   const last = revisions.baselineOf(appliedId).parts[variable]
   if (last !== undefined) return last in ofDotenv || last === revisions.fingerprint(`${variable}=${value}`)
-  // Version 0.3.0 has recorded only the first value of a secret, and which variables `.env` has ever supplied.
+  // Until a secret is applied, only its first value is on record, and which variables `.env` has ever supplied.
   const first = revisions.baselineOf(resource.id).parts[partOf(secret)]
   return first === undefined || first === revisions.fingerprint(value) || Object.values(ofDotenv).includes(variable)
 }

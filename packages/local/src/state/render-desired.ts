@@ -11,7 +11,7 @@ import { composeReplica } from './compose-replicas.ts'
 import { containerOf, newContainerName } from './container-records.ts'
 import { type DesiredReplica, type Launch, type Probing, revisionOf } from './desired-set.ts'
 import { readBuildRecord, releasePath } from './release-directories.ts'
-import type { ResolvedSecret } from './secret-files.ts'
+import type { SecretFile } from './secret-files.ts'
 import { buildVariables } from './side-by-side.ts'
 
 /** The process set in the body of a resource; throws `LOCAL_BODY_INVALID` for any other body. */
@@ -44,7 +44,7 @@ export function renderReplicas(options: {
   readonly resource: Resource
   readonly set: ProcessSet
   readonly entry: string
-  readonly secrets: readonly ResolvedSecret[]
+  readonly secrets: readonly SecretFile[]
   readonly probing: Probing
   readonly maxLogBytes: number
   /** Programs of this machine have no runtime. */

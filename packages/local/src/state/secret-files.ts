@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
@@ -16,7 +15,10 @@ export interface ResolvedSecret {
   readonly name: string
   readonly fileVariable: string
   readonly value: string
-  /** Contains a hash of the value, so that a changed secret restarts the process. */
+}
+
+export interface SecretFile extends ResolvedSecret {
+  /** Contains a fingerprint of the value, so that a changed secret restarts the process. */
   readonly path: string
 }
 
@@ -33,9 +35,7 @@ export function resolveSecrets(options: {
 }): ResolvedSecret[] {
   return options.secrets.map((secret) => {
     const value = options.known?.get(secret.name) ?? readValue(secret, options)
-    const hash = createHash('sha256').update(value).digest('hex').slice(0, 8)
-    const path = join(options.home.secrets, `${secret.name}-${hash}`)
-    return { name: secret.name, fileVariable: secret.fileVariable, value, path }
+    return { name: secret.name, fileVariable: secret.fileVariable, value }
   })
 }
 

@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
 import { stopSignalSchema } from '@windlass/interfaces/stop-signal'
 import { isMarkOf, mixedMark, readyMark, unreadyMark } from '@windlass/interfaces/unready-mark'
-import { type Readiness, type ReportedReadiness, withCondition } from '@windlass/target/observation'
+import type { ReportedReadiness } from '@windlass/target/observation'
 import { z } from 'zod'
 import { listDocuments, listFiles, readFileIfPresent, writeFileAtomic } from '../files/atomic-file.ts'
 import { ifReadable } from '../files/file-facts.ts'
@@ -78,17 +78,6 @@ const statusFile = defineFile({
 export type ProcessExit = z.infer<typeof processExitSchema>
 export type ReplicaStatus = z.infer<typeof replicaStatusSchema>
 export type SetStatus = z.infer<typeof setStatusSchema>
-
-/** Older commands refuse a status with further fields, so these two details are part of its format and must not be reworded. */
-export const failedCheckDetail = 'has failed its last health check'
-export const exitedDetail = 'has ended; what it has started is being stopped'
-
-/** Decodes the readiness in a status file, which a supervisor of any version may have written. */
-export function decodeReadiness({ readiness }: Pick<ReplicaStatus, 'readiness'>): Readiness {
-  if (readiness.detail === failedCheckDetail)
-    return withCondition(readiness, { kind: 'ready', hasFailedLastCheck: true })
-  return withCondition(readiness, readiness.detail === exitedDetail ? { kind: 'exited' } : undefined)
-}
 
 export const statusPath = (home: Home, id: string) => join(home.status, fileOfName(id))
 

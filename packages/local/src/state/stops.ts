@@ -22,7 +22,7 @@ const stopFile = defineFile({
 const recordOf = (home: Home, replica: string) => stopFile.pathIn(home, replica)
 const outsideStartOf = (home: Home, replica: string) => join(home.volumes, `${replica}.started`)
 
-/** `boot-guard` is the stored name of the vote guard, which earlier versions (up to format 7) ran only at boot. */
+/** `boot-guard` is the stored name of the vote guard. */
 type Author = 'windlass' | 'engine' | 'key-guard' | 'boot-guard'
 
 export function recordStop(home: Home, replica: string, by: Author = 'windlass'): void {
@@ -64,7 +64,7 @@ export function wasStartedOutside(home: Home, replica: string): boolean {
   return existsSync(outsideStartOf(home, replica))
 }
 
-/** A record of any version counts, also an empty one from before versions: a stop that was misread could start a signer. */
+/** Any record counts, also an empty one: a stop that was misread could start a signer. */
 export function isStopped(home: Home, replica: string): boolean {
   return existsSync(recordOf(home, replica))
 }

@@ -11,7 +11,6 @@ import { forgetAppliedSet, recordAppliedSet } from './applied-sets.ts'
 import { backedUpAtMs, recordBackedUp } from './backup-times.ts'
 import { bootCheckFile } from './boot-check-record.ts'
 import { redirectToSpare } from './caddy/port-marks.ts'
-import { updateWrittenConfig } from './caddy/written-config.ts'
 import { configFile } from './config-file.ts'
 import { recordContainer, recordSharedVolume, sharedDirectoryOf } from './container-records.ts'
 import {
@@ -26,7 +25,7 @@ import {
 import { hiddenValuesFile } from './hidden-values.ts'
 import { configFileOf, holdReplicas } from './render-desired.ts'
 import { revisionRecordFile } from './revision-record.ts'
-import { type ResolvedSecret, secretOfFile } from './secret-files.ts'
+import { type SecretFile, secretOfFile } from './secret-files.ts'
 import { isReadyIn, readSetStatus, setMarks, statusPath } from './set-status.ts'
 import { chooseSlot } from './side-by-side.ts'
 import { isStateFile } from './state-files.ts'
@@ -42,7 +41,7 @@ interface Application {
   readonly home: Home
   readonly resource: Resource
   readonly set: ProcessSet
-  readonly secrets: readonly ResolvedSecret[]
+  readonly secrets: readonly SecretFile[]
   readonly applied: readonly DesiredReplica[]
   readonly replicas: 'all' | 'hold'
   readonly stopped?: readonly KeptStop[] | undefined
@@ -80,7 +79,7 @@ export function wantApplied(options: Application): number {
     id,
     component,
     digest,
-    order: orderOf(resource),
+    order: { needs: [...resource.needs], phase: resource.phase },
     backup: set.backup,
     generation,
     inherited,
@@ -135,7 +134,6 @@ export function wantReplaced(
   { restart, suffix = '' }: { readonly restart: boolean; readonly suffix?: string },
 ) {
   const before = readDesiredSet(home, id)
-  if (restart) updateWrittenConfig(before)
   const found = before && [...before.applied, ...before.replicas].find((candidate) => candidate.ordinal === ordinal)
   if (before === undefined || found === undefined) {
     throw new CodedError('LOCAL_REPLICA_UNKNOWN', `Replica ${ordinal} of ${id} has not been applied.`, {
@@ -156,14 +154,6 @@ export function wantReplaced(
   return { generation, replica }
 }
 
-/** Gives the sets of an earlier version of Windlass (up to format 3) their order, without a change that restarts anything. */
-export function wantOrdered(home: Home, resources: readonly Resource[]): void {
-  for (const resource of resources) {
-    const set = readDesiredSet(home, resource.id)
-    if (set && set.order === undefined) writeDesiredSet(home, { ...set, order: orderOf(resource) })
-  }
-}
-
 /** Lets the replicas of an unchanged resource take their program from `entry` when they next start. Restarts nothing. */
 export function wantEntry(home: Home, { id, digest }: Pick<Resource, 'id' | 'digest'>, entry: string): void {
   const set = readDesiredSet(home, id)
@@ -171,10 +161,6 @@ export function wantEntry(home: Home, { id, digest }: Pick<Resource, 'id' | 'dig
   if (!set?.replicas.some(isMoved)) return
   const moved = (one: DesiredReplica) => (isMoved(one) ? { ...one, launch: { ...one.launch, entry } } : one)
   writeDesiredSet(home, { ...set, applied: set.applied.map(moved), replicas: set.replicas.map(moved) })
-}
-
-function orderOf({ needs, phase }: Resource): DesiredSet['order'] {
-  return { needs: [...needs], phase }
 }
 
 /** Applying the same again does not undo a restart, also if the replica was held back from another version in between. */

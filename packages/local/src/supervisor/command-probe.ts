@@ -2,7 +2,6 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { CommandProbe } from '@windlass/interfaces/container-settings'
 import type { Container } from '../processes/containers.ts'
 import { runCommand } from '../run-command.ts'
-import { failedCheckDetail } from '../state/set-status.ts'
 import type { HealthFinding } from './watch-health.ts'
 
 export interface CommandCheck {
@@ -40,7 +39,7 @@ export async function watchCommand(options: CommandWatch): Promise<never> {
     if (detail === undefined) onFinding({ state: 'ready', reason: 'Ready', detail: 'passes its health check' })
     else if (!hasPassed && isLate) onFinding({ state: 'failed', reason: 'Unhealthy', detail })
     else if (!hasPassed || failures >= retries) onFinding({ state: 'progressing', reason: 'NotReady', detail })
-    else onFinding({ state: 'ready', reason: 'Ready', detail: failedCheckDetail })
+    else onFinding({ state: 'ready', reason: 'LastCheckFailed', detail: 'has failed its last health check' })
     await delay(hasPassed || isLate ? intervalMs : Math.min(intervalMs, startingIntervalMs), undefined, { signal })
   }
 }

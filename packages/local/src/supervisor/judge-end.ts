@@ -17,6 +17,18 @@ export const completed = { state: 'ready', reason: 'Completed', detail: 'complet
  */
 const ended = { ...completed, reason: 'Ended' } as const
 
+/** The state of a replica whose process has ended, before that end is judged. */
+export const exited = {
+  state: 'progressing',
+  reason: 'Exited',
+  detail: 'has ended; what it has started is being stopped',
+} as const
+
+export function draining(unwell: string | undefined, graceMs: number): HealthFinding {
+  const why = unwell === undefined ? '' : ` because ${unwell}`
+  return { state: 'progressing', reason: 'Draining', detail: `is draining${why}, and has ${graceMs / 1000} s to stop` }
+}
+
 /** The state of a migration whose end no supervisor has seen. A second run would repeat what it has done. */
 export const interrupted = {
   state: 'failed',

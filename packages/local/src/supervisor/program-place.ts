@@ -3,8 +3,7 @@ import { dirname, isAbsolute, join, relative, resolve } from 'node:path'
 import { deleteOwn, deleteOwnEntry } from '@windlass/data/own-files'
 import { describeError } from '@windlass/errors/describe-error'
 import { changesToUndo } from '../code/changes-to-undo.ts'
-import { programChanged, storeCode, storedFile } from '../code/code-store.ts'
-import { earlierCode, requireCodeInPlace } from '../code/earlier-copies.ts'
+import { programChanged, storedFile } from '../code/code-store.ts'
 import { isDocument, isSource } from '../code/file-kinds.ts'
 import { flushRecentFiles } from '../code/find-written.ts'
 import {
@@ -27,6 +26,7 @@ import {
 } from '../code/run-directory.ts'
 import type { RunState } from '../code/run-directory-sync.ts'
 import { identityOf } from '../code/run-directory-sync.ts'
+import { storeEarlierCode } from '../conversions/code-copies.ts'
 import { ifReadable, inRealDirectory, isDirectory, realDirectory } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
 import type { Mount } from '../processes/private-mounts.ts'
@@ -118,12 +118,7 @@ export class ProgramPlace {
     const directory = codeDirectory(launch.entry, launch.directory)
     const stored = readManifestAt(manifestPath(home, version))
     if (stored) return isDirectory(stored.rule.directory) ? stored : { ...stored, rule: { ...stored.rule, directory } }
-    const rule = { directory, command: [launch.entry, ...launch.arguments], follows: [], excluded: [] }
-    const earlier = await earlierCode({ home, content: version.content, rule, program: launch })
-    if (earlier === undefined) return undefined
-    requireCodeInPlace(earlier.manifest)
-    await storeCode(home, version, earlier)
-    return earlier.manifest
+    return storeEarlierCode(home, version, { launch, directory })
   }
 
   #follow(state: RunState): void {

@@ -12,7 +12,7 @@ import { type DesiredReplica, isOwnProgram, type Launch } from '../state/desired
 import { forgetFinished, hasFinished } from '../state/finished-jobs.ts'
 import { recordSetupRepeated } from '../state/lost-setups.ts'
 import { withSecretVariables } from '../state/secret-files.ts'
-import { exitedDetail, type ProcessExit, type ReplicaStatus } from '../state/set-status.ts'
+import type { ProcessExit, ReplicaStatus } from '../state/set-status.ts'
 import { isMigration } from '../state/start-rules.ts'
 import { endStopFromOutside, isHeldByVoteGuard, isStopped, isStoppedOutside } from '../state/stops.ts'
 import { type Adoptable, adoptContainer, findAdoptable } from './adopt-container.ts'
@@ -22,7 +22,7 @@ import { recordEngineOutage } from './engine-outage.ts'
 import { findLostVote, rememberData } from './guards/data-guard.ts'
 import { findFirstObstacle } from './guards/first-obstacle.ts'
 import { guardVotes } from './guards/vote-guard.ts'
-import { completed, interrupted, judgeEnd, restsForGood } from './judge-end.ts'
+import { completed, draining, exited, interrupted, judgeEnd, restsForGood } from './judge-end.ts'
 import { withLastLines } from './last-lines.ts'
 import { leaveIngress } from './leave-ingress.ts'
 import { hasCrashedWithoutNeed } from './needs-return.ts'
@@ -36,7 +36,7 @@ import { adoptProcess, drainReplica, startProcess, untilLogged } from './run-pro
 import type { RunnerContext, SetFacts, StartObstacle } from './runner-context.ts'
 import { JobSchedule } from './schedule.ts'
 import { hasLostNetwork } from './shared-network.ts'
-import { type HealthFinding, starting, unprobed } from './watch-health.ts'
+import { type HealthFinding, isSameState, starting, unprobed } from './watch-health.ts'
 import { watchRun } from './watch-run.ts'
 
 const keptExits = 20
@@ -304,9 +304,8 @@ export class ReplicaRunner {
     const { name, stopGraceMs, stopSignal } = this.#status
     const graceMs = Math.max(stopGraceMs, this.#wanted?.care.stopGraceMs ?? 0)
     this.#draining = true
-    const why = run.unwell === undefined ? '' : ` because ${run.unwell}`
-    const detail = cause === 'exited' ? exitedDetail : `is draining${why}, and has ${graceMs / 1000} s to stop`
-    this.#find(run.handle.hasEndedUnseen ? starting : { state: 'progressing', reason: 'Draining', detail })
+    const ending = cause === 'exited' ? exited : draining(run.unwell, graceMs)
+    this.#find(run.handle.hasEndedUnseen ? starting : ending)
     if (cause === 'stopped') this.#context.plannedStops.noteStop(this.#set.id, name)
     if (cause === 'exited') void recordEngineOutage(this.#context, run.launch, this.#status.startedAtMs ?? Date.now())
     if (cause === 'stopped' && run.wasReady && !isStopped(home, name)) await leaveIngress(home, this.#set.id)
@@ -385,9 +384,9 @@ export class ReplicaRunner {
 
   #find(found: HealthFinding, changes: Partial<ReplicaStatus> = {}): void {
     const finding = found.state === 'failed' ? found : (this.#job.failure ?? found)
-    const { state, reason, sinceMs } = this.#status.readiness
-    const same = state === finding.state && reason === finding.reason
-    this.#update({ ...changes, readiness: { ...finding, sinceMs: same ? sinceMs : Date.now() } })
+    const { readiness } = this.#status
+    const sinceMs = isSameState(readiness, finding) ? readiness.sinceMs : Date.now()
+    this.#update({ ...changes, readiness: { ...finding, sinceMs } })
   }
 
   #update(changes: Partial<ReplicaStatus>): void {

@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises'
+import { decodeReason } from '@windlass/target/condition'
 import type { Readiness } from '@windlass/target/observation'
 import { isDiskFull } from '../files/disk-reserve.ts'
 import { type ProbeResult, probe } from '../launch/probe.ts'
@@ -130,4 +131,10 @@ async function ask(wanted: ProcessProbe | undefined, options: WatchHealthOptions
   if (wanted === undefined) return { state: 'pass' }
   const { care, ports, mask, signal } = options
   return probe({ probe: wanted, ports, timeoutMs: care.probing.timeoutMs, mask, signal })
+}
+
+/** Whether a finding continues the state of an earlier one. A single failed health check does not end the time of being ready. */
+export function isSameState(earlier: HealthFinding, later: HealthFinding): boolean {
+  const areReady = [earlier, later].every(({ reason }) => decodeReason(reason).kind === 'ready')
+  return earlier.state === later.state && (earlier.reason === later.reason || areReady)
 }

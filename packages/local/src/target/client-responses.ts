@@ -16,8 +16,7 @@ const firstSearchBytes = 2 ** 16
 const lineSchema = z.object({ ts: z.number(), user_id: z.string(), status: z.int() })
 
 /**
- * Reads the latest responses that Caddy has given to real clients, or as much of its present log as goes back to `sinceMs`. A Caddy
- * of 0.4.0 or earlier has logged none.
+ * Reads the latest responses that Caddy has given to real clients, or as much of its present log as goes back to `sinceMs`.
  */
 export async function clientResponses(
   root: string,

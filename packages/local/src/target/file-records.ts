@@ -3,6 +3,7 @@ import { deleteOwn } from '@windlass/data/own-files'
 import type { RecordStore } from '@windlass/target/record-store'
 import { z } from 'zod'
 import { pruneCode } from '../code/code-store.ts'
+import { pruneEarlierCopies } from '../conversions/code-copies.ts'
 import { listDocuments, syncDirectory, writeFileAtomic } from '../files/atomic-file.ts'
 import { ensureHome, fileOfName, type Home } from '../files/home.ts'
 import { readDocument } from '../files/json-document.ts'
@@ -37,6 +38,7 @@ export function createFileRecords(home: Home): RecordStore {
       deleteOwn(pathOf(name))
       if (name.startsWith('release-')) {
         pruneCode(home)
+        pruneEarlierCopies(home)
         pruneHiddenValues(home)
       }
       syncDirectory(home.records)

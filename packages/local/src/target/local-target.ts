@@ -56,7 +56,7 @@ import { processSetOf } from '../state/render-desired.ts'
 import { RevisionRecord } from '../state/revision-record.ts'
 import type { SetStatus } from '../state/set-status.ts'
 import type { Supervisor } from '../state/supervisor-claim.ts'
-import { forgetSet, wantApplied, wantEntry, wantOrdered, wantRemoved } from '../state/want.ts'
+import { forgetSet, wantApplied, wantEntry, wantRemoved } from '../state/want.ts'
 import { unseenVotes } from '../supervisor/guards/last-votes.ts'
 import { callProcess } from './call-process.ts'
 import { commandIn } from './command-in.ts'
@@ -152,9 +152,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
       revisionContext.revisions.store()
       if (prepared) await storeRelease(home, prepared)
       recordBootCheck(home, workloads, options)
-      const wasOutdated = await supervision.endOutdated(orClosed(signal))
-      wantOrdered(home, prepared?.resources ?? [])
-      if (wasOutdated) await supervise(signal)
+      if (await supervision.endOutdated(orClosed(signal))) await supervise(signal)
     }
     takenOver ??= run().catch((error: unknown) => {
       takenOver = undefined

@@ -22,7 +22,7 @@ import { type DesiredReplica, type DesiredSet, readDesiredSets } from '../state/
 import { hasFoundDoppelganger } from '../state/doppelgangers.ts'
 import { failedRunOf } from '../state/failed-runs.ts'
 import { editedSettings } from '../state/node-settings.ts'
-import { decodeReadiness, type ReplicaStatus, readSetStatuses, type SetStatus } from '../state/set-status.ts'
+import { type ReplicaStatus, readSetStatuses, type SetStatus } from '../state/set-status.ts'
 import { swapOrdinal } from '../state/side-by-side.ts'
 import { heldAtMs, isHeldByVoteGuard, isStopped, isStoppedOutside } from '../state/stops.ts'
 import { presentSupervisor, type Supervisor } from '../state/supervisor-claim.ts'
@@ -206,14 +206,15 @@ function supervisedReadiness({ wanted, seen, desired, status, nowMs }: ReplicaVi
   // Only the record says that a replica is stopped. The supervisor may not have noticed yet that it is gone.
   if (seen === undefined || (wanted && seen.readiness.reason === stoppedReason)) return pending
   const taken = (status?.generation ?? 0) >= (desired?.generation ?? 0)
-  if (wanted === undefined) return taken ? decodeReadiness(seen) : { ...pending, sinceMs: seen.readiness.sinceMs }
+  if (wanted === undefined)
+    return taken ? withCondition(seen.readiness) : { ...pending, sinceMs: seen.readiness.sinceMs }
   // On a full disk the supervisor cannot write that it has ended.
   if (seen.readiness.state === 'ready' && seen.process !== null && !isRunning(seen.process) && !wanted.care.schedule)
     return progressing('Exited', `process ${seen.process.pid} has exited`, nowMs)
   // A finding from before the last change is outdated, unless that change leaves the process alone.
   if (seen.revision === wanted.revision)
-    return taken || seen.readiness.state !== 'failed' ? decodeReadiness(seen) : pending
-  if (seen.readiness.state === 'progressing') return decodeReadiness(seen)
+    return taken || seen.readiness.state !== 'failed' ? withCondition(seen.readiness) : pending
+  if (seen.readiness.state === 'progressing') return withCondition(seen.readiness)
   return progressing('Updating', 'still runs an older revision', nowMs)
 }
 
@@ -222,7 +223,7 @@ function undescribedReadiness(home: Home, seen: ReplicaStatus): Readiness {
   const { sinceMs } = seen.readiness
   if (isStopped(home, seen.name))
     return stoppedReadiness(sinceMs, isHeldByVoteGuard(home, seen.name) ? 'vote-guard' : 'user')
-  if (restsForGood(seen.readiness)) return decodeReadiness(seen)
+  if (restsForGood(seen.readiness)) return withCondition(seen.readiness)
   const detail = 'its record in the directory `desired` is damaged or missing; `windlass deploy` writes it again'
   return withCondition({ state: 'failed', reason: 'StartFailed', detail, sinceMs })
 }
@@ -238,7 +239,7 @@ async function unsupervisedReadiness(view: ReplicaView): Promise<Readiness> {
   const process = seen?.process ?? null
   if (process !== null && isRunning(process))
     return withCondition({ ...(await askProcess(view, process.pid)), sinceMs })
-  if (process === null && seen !== undefined && restsForGood(seen.readiness)) return decodeReadiness(seen)
+  if (process === null && seen !== undefined && restsForGood(seen.readiness)) return withCondition(seen.readiness)
   if (supervisor !== undefined) return progressing('Pending', 'waiting for the new supervisor', sinceMs)
   const detail = process === null ? 'is not running' : `process ${process.pid} has exited`
   const condition = { kind: 'down', hasNoSupervisor: true } as const

@@ -2,12 +2,14 @@ import { existsSync } from 'node:fs'
 import { CodedError } from '@windlass/errors/coded-error'
 import { buildIdVariable } from '@windlass/interfaces/process-environment'
 import { awaitsKeyCheck } from '@windlass/target/condition'
+import { withCondition } from '@windlass/target/observation'
+import { convertCaddyFile } from '../conversions/caddy-files.ts'
 import type { Home } from '../files/home.ts'
 import { type DesiredReplica, type Launch, readDesiredSet } from '../state/desired-set.ts'
 import { lostData } from '../state/missing-data.ts'
 import { editedSettings } from '../state/node-settings.ts'
 import { appOf, releasePath, runsFromRelease } from '../state/release-directories.ts'
-import { decodeReadiness, type ReplicaStatus, readSetStatus, type SetStatus } from '../state/set-status.ts'
+import { type ReplicaStatus, readSetStatus, type SetStatus } from '../state/set-status.ts'
 import { swapOrdinal } from '../state/side-by-side.ts'
 import { isHeldByVoteGuard } from '../state/stops.ts'
 import { wantPredecessorEnded, wantReplaced } from '../state/want.ts'
@@ -33,13 +35,14 @@ export async function replaceReplica(
   else await acceptLosses(home, { id, replicas }, replaced)
   const running = readSetStatus(home, id)?.replicas.find((one) => one.ordinal === ordinal)
   const restart = how.restart || editedSettings(home, running).length > 0
+  if (restart) convertCaddyFile(set)
   const { generation, replica } = wantReplaced(home, id, ordinal, { restart })
   return (status) => {
     const seen = status.replicas.find((one) => one.ordinal === ordinal)
     if (status.generation < generation || seen?.revision !== replica.revision) return false
     if (isHeldByVoteGuard(home, seen.name)) throw votesElsewhere(seen)
     // The check may take as long as a sentry needs to catch up, so the gates wait for it.
-    if (awaitsKeyCheck({ readiness: decodeReadiness(seen) })) return true
+    if (awaitsKeyCheck({ readiness: withCondition(seen.readiness) })) return true
     if (seen.readiness.state === 'failed' && seen.startedAtMs === null) throw notStarted(seen)
     return seen.startedAtMs !== null
   }

@@ -1,10 +1,11 @@
 import { join } from 'node:path'
+import { earlierSecretFiles } from '../conversions/secret-paths.ts'
 import { type RevisionContext, valuesOfRevision } from '../revisions/revision.ts'
 import { type SecretContext, withSecretFiles } from '../revisions/secret-variables.ts'
-import { type DesiredReplica, readDesiredSet } from '../state/desired-set.ts'
-import { hasFinished, keepFinishedAfterMove } from '../state/finished-jobs.ts'
+import type { DesiredReplica } from '../state/desired-set.ts'
+import { keepFinishedAfterMove } from '../state/finished-jobs.ts'
 import { processSetOf, renderReplicas } from '../state/render-desired.ts'
-import { type ResolvedSecret, resolveSecrets } from '../state/secret-files.ts'
+import { type ResolvedSecret, resolveSecrets, type SecretFile } from '../state/secret-files.ts'
 
 type RenderOptions = Parameters<typeof renderReplicas>[0]
 
@@ -26,28 +27,22 @@ export function secretsToApply(
   })
 }
 
-/**
- * Renders the replicas of a resource, with each secret in a file that is named after its fingerprint. Earlier versions (up to format 4) named it
- * after a plain hash. That name stays until something else changes, because a new one would restart a process or run a job again.
- */
-export function replicasToApply(options: RenderOptions & RevisionContext): {
-  readonly applied: readonly DesiredReplica[]
-  readonly secrets: readonly ResolvedSecret[]
-} {
+/** Renders the replicas of a resource, with each secret in a file that is named after its fingerprint. */
+export function replicasToApply(
+  options: Omit<RenderOptions, 'secrets'> & RevisionContext & { readonly secrets: readonly ResolvedSecret[] },
+): { readonly applied: readonly DesiredReplica[]; readonly secrets: readonly SecretFile[] } {
   const { home, resource, revisions } = options
-  const render = (secrets: readonly ResolvedSecret[]) => {
+  const render = (secrets: readonly SecretFile[]) => {
     const applied = renderReplicas({ ...options, secrets })
     for (const replica of applied) keepFinishedAfterMove(home, replica)
-    return { applied, secrets }
+    return applied
   }
-  const former = render(options.secrets)
-  const running = readDesiredSet(home, resource.id)?.replicas ?? []
-  const isUnchanged = (replica: DesiredReplica) =>
-    hasFinished(home, replica) || running.some(({ revision }) => revision.startsWith(replica.revision))
-  if (options.secrets.length === 0 || former.applied.some(isUnchanged)) return former
+  if (options.secrets.length === 0) return { applied: render([]), secrets: [] }
   const pathOf = ({ name, value }: ResolvedSecret) =>
     join(home.secrets, `${name}-${revisions.fingerprint(value)}.secret`)
-  const secrets = options.secrets.map((secret) => ({ ...secret, path: pathOf(secret) }))
+  const secrets =
+    earlierSecretFiles(home, { id: resource.id, secrets: options.secrets }, render) ??
+    options.secrets.map((secret) => ({ ...secret, path: pathOf(secret) }))
   revisions.store()
-  return render(secrets)
+  return { applied: render(secrets), secrets }
 }

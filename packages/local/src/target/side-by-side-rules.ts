@@ -1,11 +1,10 @@
 import { basename } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
 import type { Resource } from '@windlass/target/resource'
+import { requireConvertedCaddy } from '../conversions/caddy-files.ts'
 import { dataDirectoryOf, type Home } from '../files/home.ts'
 import { isRunning } from '../processes/process-identity.ts'
-import { followsSpare, upstreamPortsOf } from '../state/caddy/upstream-gate.ts'
-import { routesOf } from '../state/caddy/written-config.ts'
-import { readDesiredSet, readDesiredSets } from '../state/desired-set.ts'
+import { readDesiredSet } from '../state/desired-set.ts'
 import { processSetOf } from '../state/render-desired.ts'
 import { readSetStatus } from '../state/set-status.ts'
 import { swapOrdinal } from '../state/side-by-side.ts'
@@ -29,18 +28,7 @@ export function refuseUnsafeSlotChange(home: Home, resource: Resource): void {
     )
   }
 
-  const ports = Object.values(replicas[0]?.ports ?? {})
-  const outdated = readDesiredSets(home).find((set) =>
-    routesOf(set).some((route) => {
-      const [port = 0, ...others] = upstreamPortsOf(route)
-      return others.length === 0 && ports.includes(port) && !followsSpare(route)
-    }),
-  )
-  if (outdated)
-    throw refused(
-      `an earlier version of Windlass has started ${outdated.component}, so it cannot follow ${component} to another port`,
-      `Run \`windlass restart ${outdated.component}\`, and deploy again.`,
-    )
+  requireConvertedCaddy(home, component, Object.values(replicas[0]?.ports ?? {}))
 }
 
 /** Throws `LOCAL_NOT_SIDE_BY_SIDE` if a running version cannot be kept beside the new one, because its desired state is lost. */

@@ -73,7 +73,7 @@ export async function startReplicas(
 }
 
 async function chosenReplicas({ home, until }: Context, { id, ordinals, signal }: ChosenReplicas) {
-  // This replaces a supervisor of an earlier version (up to format 4), which would ignore the records.
+  // This replaces an outdated supervisor, which might ignore the records.
   await until(id, () => true, signal)
   const set = readDesiredSet(home, id)
   return set?.replicas.filter(({ ordinal }) => ordinals.includes(swapOrdinal(set, ordinal))) ?? []

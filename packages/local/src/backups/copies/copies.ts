@@ -106,7 +106,7 @@ function dumpKindOf(copy: Snapshot): DumpKind | undefined {
   return kind === 'custom' ? kind : localBackupSchema.shape.preset.safeParse(kind).data
 }
 
-/** Reads what a copy holds. Those of earlier versions (up to format 6) do not name their directories. */
+/** Reads what a copy holds. Its directories are unknown if it has no origin. */
 export async function contentsOfCopy(repository: Repository, id: string, run: ResticRun) {
   const { output } = await restic(repository, ['snapshots', '--json', '--no-lock', id], run)
   const [copy] = snapshotsIn(output)

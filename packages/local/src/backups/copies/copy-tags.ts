@@ -12,7 +12,7 @@ import { z } from 'zod'
  * | `windlass-local`, `environment=`, `machine=` | whose it is; retention selects by these |
  * | `format=` | 1 for files, 2 for a dump |
  * | `origin=` | see {@link Origin} |
- * | `files=` | `in-use` or `at-rest`; missing if an earlier version (up to format 6) took it, which did not compare the files |
+ * | `files=` | `in-use` or `at-rest`; without it, the files were not compared |
  * | `dump=` | the preset that wrote it, or `custom` |
  * | `follows=` | the last break in the data before it, as `KIND:TIME` or `KIND:TIME:TIME OF THE DATA` |
  */
@@ -78,7 +78,7 @@ const originSchema = z.object({
   ),
 })
 
-/** Metadata that restic does not record. Copies made by earlier versions (up to format 6) lack it. */
+/** Metadata that restic does not record. */
 export type Origin = z.infer<typeof originSchema>
 
 export function originTagOf(origin: Origin): string {

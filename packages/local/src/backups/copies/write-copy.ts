@@ -45,7 +45,6 @@ export async function writeFiles(
  */
 export async function writeDump(copy: NewCopy, source: PlacedCommand, run: ResticRun): Promise<void> {
   const { repository, backup } = copy
-  // Earlier versions refuse format 2. They would take the dump for a data directory.
   const tags = ['format=2', ...tagsOf(copy), `dump=${backup.preset ?? 'custom'}`]
   const words = [...backupArguments(copy, tags), '--force', '--stdin-filename', dumpFile]
   const { code, output } = await restic(repository, words, { ...run, source, allowed: [resticExit.incomplete] })

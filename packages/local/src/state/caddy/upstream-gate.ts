@@ -68,11 +68,6 @@ export function withoutUpstreamGate(route: CaddyRoute): CaddyRoute {
   return mapDials({ ...route, handle }, (dial) => dial.replace(portVariable, '$1'))
 }
 
-/** Whether a route can move to a spare slot. Those that 0.4.0 or earlier has written cannot. */
-export function followsSpare({ handle }: CaddyRoute): boolean {
-  return portVariable.test(handle.at(-1)?.upstreams?.[0]?.dial ?? '')
-}
-
 function mapDials(route: CaddyRoute, change: (dial: string) => string): CaddyRoute {
   const handle = route.handle.map((handler) =>
     handler.upstreams

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { jsonIn } from '@windlass/interfaces/json-text'
 import { configFileVariable } from '@windlass/interfaces/process-environment'
 import { z } from 'zod'
-import { readFileIfPresent, writeFileAtomic } from '../../files/atomic-file.ts'
+import { readFileIfPresent } from '../../files/atomic-file.ts'
 import type { DesiredSet } from '../desired-set.ts'
 import { type CaddyRoute, caddyRouteSchema } from './caddy-route.ts'
 import { logging, withLogLabel, withoutLogLabel } from './response-log.ts'
@@ -46,7 +46,7 @@ function mapServers(config: z.infer<typeof configSchema>, change: (server: Serve
   return { ...config, apps: { ...apps, http: { ...apps.http, servers: Object.fromEntries(servers) } } }
 }
 
-function readWrittenConfig(
+export function readWrittenConfig(
   set: DesiredSet | undefined,
 ): { readonly path: string; readonly config: unknown } | undefined {
   const launch = set?.replicas[0]?.launch
@@ -62,12 +62,4 @@ export function serversOf(set: DesiredSet): Readonly<Record<string, Server>> {
 
 export function routesOf(set: DesiredSet): readonly CaddyRoute[] {
   return Object.values(serversOf(set)).flatMap(({ routes }) => routes)
-}
-
-/** Makes the additions to the file of a Caddy that 0.4.0 or earlier has configured, before that restarts. */
-export function updateWrittenConfig(set: DesiredSet | undefined): void {
-  const written = readWrittenConfig(set)
-  if (written === undefined) return
-  const config = withAdditions(withoutAdditions(written.config))
-  writeFileAtomic(written.path, JSON.stringify(config, null, 2), { durable: true })
 }

@@ -54,7 +54,7 @@ export async function* askChain(home: Home, { set, wanted }: SignerStart, questi
       clearTimeout(timer)
       for (const line of lines.push(chunk)) yield JSON.parse(line)
     }
-    // The check of 0.3.0 prints no line break.
+    // A verdict counts even without its line break, because it may say that the key votes elsewhere.
     if (lines.unfinished) yield JSON.parse(lines.unfinished)
     const [code, killedBy] = await exited
     if (code !== 0) yield { state: 'unknown', reason: `the check has ended with ${killedBy ?? code}` }

@@ -47,7 +47,7 @@ function freezeTime(): number {
 
 test.each([
   ['with a line break', says('yes')],
-  ['as in 0.3.0', `process.stdout.write('{"state":"yes"}')`],
+  ['without a line break', `process.stdout.write('{"state":"yes"}')`],
 ])('a foreign vote that is reported %s holds the signer once', async (_, script) => {
   const { home, start, onHold } = signer(script)
   for (let round = 0; round < 2; round++) expect(await start()).toMatchObject({ finding: { reason: 'StoppedByUser' } })

@@ -4,6 +4,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { deleteCodeStore } from '../../code/code-store.ts'
 import { closeRunDirectory, replicasInRunDirectories } from '../../code/run-directory.ts'
 import { WrittenFiles } from '../../code/written-files.ts'
+import { pruneEarlierCopies } from '../../conversions/code-copies.ts'
 import { listDocuments, listFiles } from '../../files/atomic-file.ts'
 import { directoryChanges } from '../../files/directory-changes.ts'
 import { reserveOf } from '../../files/disk-reserve.ts'
@@ -54,6 +55,7 @@ export async function removeHome(home: Home, signal: AbortSignal): Promise<void>
     clear(directory)
   }
   deleteCodeStore(home)
+  pruneEarlierCopies(home)
   clear(home.programs)
   const remaining = () => listFiles(root).filter((name) => join(root, name) !== ignoreFileOf(home))
   if (remaining().every((name) => name === '.git')) removeGitMarker(root)

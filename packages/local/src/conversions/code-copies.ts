@@ -3,12 +3,15 @@ import { readFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
+import { storeCode } from '../code/code-store.ts'
+import { isSource } from '../code/file-kinds.ts'
+import type { CodeFile, CodeRule, CodeVersion, Manifest } from '../code/manifest.ts'
 import { listFiles } from '../files/atomic-file.ts'
 import { entriesOf, fileAt, hashFile, ifReadable, isExecutable } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
+import { readReferringDocuments } from '../files/referring-documents.ts'
+import type { Launch } from '../state/desired-set.ts'
 import { formerPathsOf } from '../state/moves.ts'
-import { isSource } from './file-kinds.ts'
-import type { CodeFile, CodeRule, Manifest } from './manifest.ts'
 
 /*
  * Format 3 stored each version as `programs/<content>/<absolute path>`, with links to everything beside the files.
@@ -53,9 +56,10 @@ export function writtenCopies(home: Home): readonly string[] {
 }
 
 /** Deletes the unchanged copies that nothing refers to. */
-export function pruneEarlierCopies(home: Home, referred: ReadonlySet<string>): void {
+export function pruneEarlierCopies(home: Home): void {
   for (const content of copiesIn(home))
-    if (!referred.has(content) && isUnchanged(home, content)) deleteOwn(join(home.programs, content))
+    if (!readReferringDocuments(home).some((text) => text.includes(content)) && isUnchanged(home, content))
+      deleteOwn(join(home.programs, content))
 }
 
 /**
@@ -87,11 +91,25 @@ export async function earlierCode(options: {
   return { manifest: { format: 4, rule: { ...rule, follows: Object.keys(files) }, files, links: {} }, from }
 }
 
+/** Puts the code of a version from its copy into the store, if it has a copy. Its program runs in `directory`. */
+export async function storeEarlierCode(
+  home: Home,
+  version: CodeVersion,
+  { launch, directory }: { readonly launch: Launch; readonly directory: string },
+): Promise<Manifest | undefined> {
+  const rule = { directory, command: [launch.entry, ...launch.arguments], follows: [], excluded: [] }
+  const earlier = await earlierCode({ home, content: version.content, rule, program: launch })
+  if (earlier === undefined) return undefined
+  requireCodeInPlace(earlier.manifest)
+  await storeCode(home, version, earlier)
+  return earlier.manifest
+}
+
 /**
  * Throws `LOCAL_STATE_UNREADABLE` if stored code lies outside the directory of its program and replaces no file there either.
  * The program would then run its present code under the name of an earlier release.
  */
-export function requireCodeInPlace({ rule, files }: Manifest): void {
+function requireCodeInPlace({ rule, files }: Manifest): void {
   const names = Object.keys(files)
   const [first] = names
   if (first === undefined || names.some((name) => !name.startsWith('../') || fileAt(join(rule.directory, name)))) return
