@@ -57,11 +57,14 @@ export class SimulatedPipelines {
     return { version, replicas, secret: Number(secretName.slice(-10)) }
   }
 
-  /** Returns all that a user could see of a service: its objects, and its processes with their start times. */
+  /** Returns all that a user could see of a service: the objects that it uses, and its processes with their start times. */
   traceOf(name: ServiceName): unknown {
     const { world } = this.simulation
+    const { secretName } = this.#bodyOf(`sim/${name}`) as ServiceBody
+    // Any later release removes an unused Secret that a killed one has left.
+    const used = [`sim/${name}`, `v1/Secret/${secretName}`]
     return {
-      objects: world.applied().flatMap(({ id, component, digest }) => (component === name ? `${id} ${digest}` : [])),
+      objects: world.applied().flatMap(({ id, digest }) => (used.includes(id) ? `${id} ${digest}` : [])),
       processes: world.processes().filter((one) => one.name.startsWith(`${name}-`)),
     }
   }
