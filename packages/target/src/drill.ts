@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { defineRecord } from './records/stored-record.ts'
 
 /** Where a backup is: in the storage of the cluster, outside it, or in a file on a volume for archives. */
-const backupPlaces = ['snapshot', 'copy', 'archive'] as const
+export const backupPlaces = ['snapshot', 'copy', 'archive'] as const
 export type BackupPlace = (typeof backupPlaces)[number]
 
 /** The result of the last drill of a component: a backup that was restored to prove that it can be. */

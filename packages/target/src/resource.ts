@@ -1,5 +1,6 @@
 import type { FollowerSpec } from '@windlass/interfaces/follower-spec'
 import type { GateSpec } from '@windlass/interfaces/gate-spec'
+import type { BackupPlace } from './drill.ts'
 
 /** Stages of a release, in the order they run; each must be healthy before the next starts. */
 export const phases = ['infrastructure', 'core', 'application', 'support', 'edge'] as const
@@ -26,6 +27,8 @@ export interface Resource {
   readonly isSlow?: true
   /** Comes from files of the user that other tools can apply too, so a target adds as little to it as it can. */
   readonly isGuest?: true
+  /** The CronJob takes backups in this way, and Windlass can restore them. */
+  readonly backupMethod?: BackupPlace
   /** Id of the workload whose new version it runs while that is tried. It exists only meanwhile. */
   readonly trialOf?: string
 }

@@ -56,7 +56,7 @@ export function dataSetsOf({ resources, workloads }: Rendered): readonly DataSet
 function backupJobOf(resources: readonly Resource[], setName: string) {
   const job = resources.find(({ id, isGuest }) => id === `batch/v1/CronJob/${setName}-backup` && !isGuest)
   const template = (job?.body as ICronJob | undefined)?.spec?.jobTemplate.spec?.template
-  return job && template && { component: job.component, template }
+  return job && template && { component: job.component, template, method: job.backupMethod }
 }
 
 export function dataSetOf({ rendered, component }: VolumeRequest): DataSet {
@@ -65,14 +65,13 @@ export function dataSetOf({ rendered, component }: VolumeRequest): DataSet {
   return found
 }
 
-/** The components of a release whose volumes can be restored. Of archives, Windlass reads only those of its node. */
+/** The components of a release whose volumes can be restored. */
 export function backedUpOf(rendered: Rendered): readonly BackedUp[] {
   const { resources } = rendered
   const bodyOf = (id: string) => resources.find((resource) => resource.id === id)?.body
   return dataSetsOf(rendered).flatMap((dataSet) => {
     const { setName } = dataSet
-    const { component = '', template: backup } = backupJobOf(resources, setName) ?? {}
-    const method = backup && methodOf(backup)
+    const { component = '', template: backup, method } = backupJobOf(resources, setName) ?? {}
     if (backup === undefined || method === undefined) return []
     const copies = (bodyOf(`v1/PodTemplate/${setName}-backup-copy`) as IPodTemplate | undefined)?.template
     return { ...dataSet, backup, method, copies, companions: companionsOf(resources, component, setName) }
@@ -97,13 +96,6 @@ export function copiesOf(
   const setName = copiesId.exec(found?.id ?? '')?.[1] ?? ''
   const { template = {} } = (found?.body ?? {}) as IPodTemplate
   return { setName, template, companions: companionsOf(resources, component, setName) }
-}
-
-function methodOf({ spec }: IPodTemplateSpec): BackupPlace | undefined {
-  const { command = [], args = [] } = spec?.containers[0] ?? {}
-  if (spec?.volumes?.some(({ name }) => name === 'archive'))
-    return args[0] === 'node' && args[1] === 'backup' ? 'archive' : undefined
-  return command.at(-1)?.endsWith('take-snapshots') ? 'snapshot' : 'copy'
 }
 
 /** `data-shop-database-0` */

@@ -1,12 +1,13 @@
 import { CodedError } from '@windlass/errors/coded-error'
 import type { Release } from '@windlass/rollout/release'
+import { stackSchema } from '@windlass/stack/stack'
 import type { Observation } from '@windlass/target/observation'
 import { expect, test } from 'vitest'
 import { type AskDetector, DetectorReader } from './detector-reader.ts'
 
 const { signal } = new AbortController()
 const release = {
-  description: {
+  description: stackSchema.parse({
     name: 'local',
     environment: 'local',
     target: 'local',
@@ -14,7 +15,7 @@ const release = {
     components: {
       detector: { kind: 'detector', image: 'builtin:detect', sources: [{ kind: 'blocks', path: 'mainnet-sample' }] },
     },
-  },
+  }),
   rendered: { workloads: [{ component: 'detector', resource: 'detector', replicas: 2 }] },
 } as unknown as Release
 

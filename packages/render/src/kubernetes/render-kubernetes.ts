@@ -21,6 +21,7 @@ import { withJobs } from '../with-jobs.ts'
 import { adjustObjects } from './adjust-objects.ts'
 import { adoptedBackups } from './adopted-backups.ts'
 import { withAdoptedChains } from './adopted-chains.ts'
+import { backupMethodOf } from './backup-methods.ts'
 import { brokerObjects } from './components/broker/broker.ts'
 import { cacheObjects } from './components/cache/cache.ts'
 import { triedDeployments, withCanaries } from './components/canary.ts'
@@ -220,6 +221,7 @@ function resourcesOf(
       stays: stays || undefined,
       isSlow: object.kind === 'StatefulSet' || undefined,
       isGuest: (described && isGuest(described)) || undefined,
+      backupMethod: object.kind === 'CronJob' && id.endsWith('-backup') ? backupMethodOf(stack, name) : undefined,
     })
     return { id, component: name, phase, needs: [...new Set(all)], digest: digestOf(object), body: object, ...marks }
   })

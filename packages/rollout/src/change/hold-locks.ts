@@ -19,6 +19,8 @@ export interface ChangeHeading {
   readonly lock?: LeaseLock | undefined
   /** Whether the change stays open until it calls `close`. */
   readonly isIndivisible?: boolean | undefined
+  /** Whether it deploys a stack file or a changed setting, which may take builds and several releases. */
+  readonly isDeploy?: boolean | undefined
   /** Whether this change replaces the record of an unfinished indivisible change. By default, that record is kept. */
   readonly supersedes?: boolean | undefined
   /** Whether to wait for the lock of another command. */
@@ -52,7 +54,7 @@ interface Locked {
 
 async function whileRecorded<Result>(locked: Locked, task: (hold: Hold) => Promise<Result>): Promise<Result> {
   const { changeContexts, heading, lost } = locked
-  const { what, command, isIndivisible = false } = heading
+  const { what, command, isDeploy, isIndivisible = false } = heading
   const [places] = await Promise.all([placesOfRecord(locked), removeLeftTestPods(locked)])
   const continued = places.find(
     ({ earlier }) => earlier?.what === what && earlier.command?.arguments.join() === command?.arguments.join(),
@@ -66,7 +68,7 @@ async function whileRecorded<Result>(locked: Locked, task: (hold: Hold) => Promi
     for (const { stored, by } of places) {
       const names = await listReleaseRecords({ records: stored.records, signal: lost })
       const afterRelease = Math.max(0, ...names.map(releaseNumber))
-      const record = { version: 1, what, command, by, startedAtMs, afterRelease, isIndivisible } as const
+      const record = { version: 1, what, command, by, startedAtMs, afterRelease, isIndivisible, isDeploy } as const
       const written = writeOpenChange(stored, record)
       // A change with a single plan also appears in the history, so it may proceed if a full disk or quota fails this
       // write.

@@ -12,6 +12,7 @@ export function releaseIntent(wanted: WantedRelease, options: ReleaseOptions = {
     what: command ? commandText(command) : wanted.intent.kind,
     command,
     supersedes: true,
+    isDeploy: wanted.intent.kind !== 'rollback',
     wanted,
     options,
     draft: async (changeContext, drafting) => planFromState(await gatherFacts(changeContext, intent, drafting)),

@@ -1,5 +1,6 @@
 import type { FollowerSpec } from '@windlass/interfaces/follower-spec'
 import type { CustomChain, ExternalNode, GateSpec, ReferenceAddress } from '@windlass/interfaces/gate-spec'
+import { backupPlaces } from '@windlass/target/drill'
 import { type Canary, phases, type Rendered } from '@windlass/target/resource'
 import { z } from 'zod'
 
@@ -48,6 +49,7 @@ const resourceSchema = z.strictObject({
   stays: z.literal(true).exactOptional(),
   isSlow: z.literal(true).exactOptional(),
   isGuest: z.literal(true).exactOptional(),
+  backupMethod: z.enum(backupPlaces).exactOptional(),
 })
 
 const workloadSchema = z.strictObject({

@@ -15,7 +15,7 @@ const rendered = {
   workloads: jobs.map((job) => ({ ...workload(job, 1), rolling: { kind: 'once', withinMs: 1 } as const })),
 }
 const components = databases.flatMap((name) => [
-  [name, { kind: 'database', image: 'postgres' }],
+  [name, { kind: 'database', image: 'postgres', ports: { sql: 5432 } }],
   [`migrate-${name}`, { kind: 'job', image: 'app', needs: [name], migrates: true }],
 ])
 

@@ -24,7 +24,7 @@ export async function readDeployProgress(
   const build = target.builds.attempts().at(-1)
   if (build?.state === 'running') return { isRunning: true, summary: `a deploy is building ${build.component}`, build }
   const open = await readOpenChange({ records: target.records, signal })
-  if (open && /^(deploy|up|set)\b/.test(open.what) && (await target.lock.inspect({ signal }))?.holder === open.by)
+  if (open?.isDeploy && (await target.lock.inspect({ signal }))?.holder === open.by)
     return { isRunning: true, summary: 'a deploy is under way' }
   if (build === undefined || build.isSuperseded || build.startedAtMs < (newest?.createdAtMs ?? 0)) return undefined
   const end = build.state === 'failed' ? 'failed' : 'was interrupted'

@@ -5,6 +5,7 @@ import { defineRecord, type StoredRecords } from '@windlass/target/stored-record
 import { z } from 'zod'
 import { haltHeightIn } from '../plan/chain-gate.ts'
 import { renderedSchema } from '../plan/rendered-schema.ts'
+import { currentPreparedUpgrade } from './conversions/resource-facts.ts'
 import { brokenOffRelease, expectedRelease } from './history.ts'
 import type { Release } from './release.ts'
 
@@ -12,7 +13,7 @@ import type { Release } from './release.ts'
  * A prepared upgrade holds only the upgraded components, so that it cannot revert later releases of other components.
  */
 const preparedUpgradeSchema = z.object({
-  version: z.literal(1),
+  version: z.literal(2),
   height: z.int(),
   /** Whether the chain's governance had planned an upgrade at this height. */
   wasPlanned: z.boolean(),
@@ -33,6 +34,7 @@ export type PreparedUpgrade = z.infer<typeof preparedUpgradeSchema>
 const record = defineRecord({
   name: 'prepared-upgrade',
   schema: preparedUpgradeSchema,
+  convert: currentPreparedUpgrade,
   onDamage: 'refuse',
   loss: 'The watcher will not perform the upgrade.',
   remedy: 'Prepare the upgrade again with `windlass deploy --cancel-upgrade --at-halt`.',

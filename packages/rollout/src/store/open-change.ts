@@ -15,6 +15,8 @@ const openChangeSchema = z.object({
   afterRelease: z.int(),
   /** An indivisible change also stays open after a failure, because its parts work only together. */
   isIndivisible: z.boolean(),
+  /** Whether it deploys a stack file or a changed setting. */
+  isDeploy: z.boolean().optional(),
 })
 
 export type OpenChange = z.infer<typeof openChangeSchema>

@@ -9,7 +9,7 @@ test.each([
   ['watcher', 'node'],
 ])('a message does not say that its own sender is down: if app is a %s, it names %s', async (kind, down) => {
   const { deploy, releases } = simulate()
-  await deploy(chainRelease({}), { description: stackOf({ app: { kind } }) })
+  await deploy(chainRelease({}), { description: stackOf({ app: { kind, image: 'app' } }) })
   const snapshot = { atMs: 0, gaps: [], releases: await releases(), observation: { resources: [], warnings: [] } }
   expect(servingText(snapshot as unknown as ReleaseSnapshot)).toBe(`Still serving: nothing. Not serving: ${down}.`)
 })

@@ -93,7 +93,7 @@ function withLock(
   const { command, target, context, hold, repeatedBy, intent } = options
   const changeContext = { ...procedureOf(command, target, context, delayReporter(context)), hold }
   const heading = { what: repeatedBy ? commandText(repeatedBy) : intent.kind, command: repeatedBy, supersedes: true }
-  return holdLocks([changeContext], heading, (held) => run({ ...options, hold: held }))
+  return holdLocks([changeContext], { ...heading, isDeploy: true }, (held) => run({ ...options, hold: held }))
 }
 
 /** Adds the command that repeats this deploy, which is suggested after a failure. */
@@ -108,9 +108,9 @@ function withRepeatingCommand(options: DeployOptions): DeployOptions {
 
 /** Names a deploy, with the command that repeats it. It has none with `--set`, whose arguments may be secret. */
 export function headingOfDeploy(stack: Stack, flags: DeployFlags, { envFiles }: CommandContext): ChangeHeading {
-  if (flags.set || flags.setString) return { what: 'deploy' }
+  if (flags.set || flags.setString) return { what: 'deploy', isDeploy: true }
   const command = deployCommand(flags, hasSecretVariables(stack) ? envFiles : undefined)
-  return { what: commandText(command), command }
+  return { what: commandText(command), command, isDeploy: true }
 }
 
 type Deployed = Exclude<DeployResult, { state: 'planned' }>

@@ -6,7 +6,12 @@ import { keptInUndo } from './edited-secrets.ts'
 import { withPresentSecrets } from './kept-secrets.ts'
 
 function resourceOf(kind: string, name: string, fields: { annotations?: object; spec?: object }): Resource {
-  const body = { kind, metadata: { name, annotations: fields.annotations ?? {} }, spec: fields.spec ?? {} }
+  const body = {
+    apiVersion: 'v1',
+    kind,
+    metadata: { name, annotations: fields.annotations ?? {} },
+    spec: fields.spec ?? {},
+  }
   return { id: `v1/${kind}/${name}`, component: 'app', phase: 'core', needs: [], body, digest: digestOf([body]) }
 }
 

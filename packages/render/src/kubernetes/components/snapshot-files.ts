@@ -60,7 +60,6 @@ export function scriptInput(options: {
       source: { persistentVolumeClaimName: `${volume}-${pod}` },
     },
   }))
-  // Commands tell the method of a release by this name.
   const script = backup.method === 'snapshot' ? 'take-snapshots' : 'take-copies'
   const files = omitEmpty<Texts>({
     [script]: scriptText('take-backup'),

@@ -6,7 +6,7 @@ import { simulate } from '../../../testing/simulation.ts'
 import { VoteAuditor } from '../../../testing/vote-auditor.ts'
 import { commandOf } from '../../store/command.ts'
 
-const description = stackOf({ api: { kind: 'chart' }, db: { kind: 'chart' } })
+const description = stackOf({ api: { kind: 'chart', chart: './api' }, db: { kind: 'chart', chart: './db' } })
 
 function chart(image: string, db: Partial<Program> = {}) {
   const programs = [

@@ -83,13 +83,24 @@ describe('deploying', () => {
     const { deploy } = simulate()
     const lists = { command: [], options: [], networks: [], published: [], needs: [], follows: [] }
     const names = { project: 'shop', directory: '/shop', service: 'db', number: 1, name: 'shop-db-1', image: 'db' }
-    const container = { ...lists, ...names, pull: 'never', variables: {}, kind: 'service', restart: 'no', stopGraceMs: 1 }
+    const container = {
+      ...lists,
+      ...names,
+      pull: 'never',
+      variables: {},
+      kind: 'service',
+      restart: 'no',
+      stopGraceMs: 1,
+    }
     const mounting = (mount: object) => {
       const containers = [{ ...container, mounts: [{ ...mount, target: '/data', options: [] }] }]
-      return { description: stackOf({ db: { kind: 'compose', file: 'compose.yaml', containers } }) }
+      return { description: stackOf({ db: { kind: 'compose', containers } }) }
     }
     await deploy(chainRelease({}), mounting({ kind: 'volume', name: 'first' }))
-    await deploy(chainRelease({}), { ...mounting({ kind: 'path', source: '/second', isCreated: false }), holder: 'a colleague' })
+    await deploy(chainRelease({}), {
+      ...mounting({ kind: 'path', source: '/second', isCreated: false }),
+      holder: 'a colleague',
+    })
     const warningsOf = async (name: string) =>
       (await deploy(chainRelease({}), { ...mounting({ kind: 'volume', name }), isDryRun: true })).plan.warnings
     expect(await warningsOf('third')).not.toContainEqual(expect.stringContaining('takes back'))

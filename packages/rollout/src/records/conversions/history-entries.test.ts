@@ -125,6 +125,18 @@ test('an operation that has created its resource gets that effect', async () => 
   ])
 })
 
+test.each([
+  ['snapshot', { containers: [{ command: ['sh', '/config/take-snapshots'] }] }],
+  ['copy', { containers: [{ command: ['sh', '/config/take-copies'] }] }],
+  ['archive', { containers: [{ args: ['node', 'backup'] }], volumes: [{ name: 'archive' }] }],
+  [undefined, { containers: [{ args: ['pg_dump'] }], volumes: [{ name: 'archive' }] }],
+])('the CronJob of a backup gets the method %s from its pod', async (backupMethod, spec) => {
+  const body = { spec: { jobTemplate: { spec: { template: { spec } } } } }
+  const job = { id: 'batch/v1/CronJob/shop-db-backup', component: 'db', phase: 'core', needs: [], digest: 'a', body }
+  const { release } = await converted({ rendered: { resources: [job], workloads: [] } })
+  expect(release.rendered.resources).toEqual([{ ...job, backupMethod }])
+})
+
 test('an action gets its verdict too', async () => {
   const action = { ...common, version: 1, status: 'done', what: 'restart api' }
   const others = { ...verdictRecord('done', '', { ...verified, notes: ['kept'] }), 'action-record-000001': action }

@@ -5,6 +5,7 @@ import { z } from 'zod'
 import { actionStatusSchema, releaseStatusSchema } from '../statuses.ts'
 import { type Verdict, verified } from '../verdict-schema.ts'
 import { plainVerdict } from '../verdicts.ts'
+import { withResourceFacts } from './resource-facts.ts'
 import { factsIn, withFields } from './sentences.ts'
 import { readDetails, readFailedChecks, readVerdicts } from './side-records.ts'
 
@@ -48,6 +49,7 @@ export async function currentRelease(content: unknown, stored: StoredRecords): P
     ...release,
     format: 12,
     description: currentDescription(release['description']),
+    rendered: withResourceFacts(release['rendered']),
     operations: release.operations.map(withEffect),
     paragraph: rest,
     verdict: recorded ?? derived,

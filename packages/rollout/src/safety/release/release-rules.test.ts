@@ -23,7 +23,7 @@ test("the watcher's upgrade passes the rules of stacks, and needs no more than i
   const description = { ...stackOf({}), cluster: 'eu' }
   await deploy(first, { description })
   const prepared: PreparedUpgrade = {
-    version: 1,
+    version: 2,
     height: 9,
     wasPlanned: true,
     backsUp: false,

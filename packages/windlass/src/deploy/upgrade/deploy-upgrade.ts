@@ -250,7 +250,7 @@ async function prepareUpgrade(options: DeployOptions, base: Release, upgrades: U
     await writePreparedUpgrade(
       { records: target.records, signal: lost },
       {
-        version: 1,
+        version: 2,
         height,
         wasPlanned: watch.isPlanned,
         backsUp: planning.backup,
