@@ -50,6 +50,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'images',
     'logs',
     'state',
+    'conversions/desired-care.ts',
     'processes',
     'files',
     'run-command.ts',
@@ -89,7 +90,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   'rollout/intent': ['.', 'release'],
   service: ['.'],
   stack: ['change', 'load', 'compose', 'checks', 'derived', '.', 'conversions', 'components'],
-  target: ['target.ts', 'cluster-groups.ts', 'local-groups.ts', 'claims', 'warnings', '.', 'records'],
+  target: ['target.ts', 'cluster-groups.ts', 'local-groups.ts', 'claims', 'warnings', '.', 'records', 'conversions'],
   windlass: [
     'main.ts',
     'program',

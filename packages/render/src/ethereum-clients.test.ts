@@ -270,6 +270,7 @@ describe('a validator of Ethereum', () => {
     const chain = 'network: hoodi, client: geth, beacon: { client: lodestar }'
     const { local } = await stackOf(chain, validator)
     const present = renderProcesses({ stack: local })
+    expect(present.resources.map(({ passesSignal }) => passesSignal)).toEqual([true, true])
     const older = ['-c', 'the script of an earlier version']
     const resources = present.resources.map((one) => ({
       ...one,

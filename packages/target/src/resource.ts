@@ -29,6 +29,8 @@ export interface Resource {
   readonly isGuest?: true
   /** The CronJob takes backups in this way, and Windlass can restore them. */
   readonly backupMethod?: BackupPlace
+  /** Its script passes a stop signal on to its programs, which would take a second one as the order to end without saving. */
+  readonly passesSignal?: true
   /** Id of the workload whose new version it runs while that is tried. It exists only meanwhile. */
   readonly trialOf?: string
 }

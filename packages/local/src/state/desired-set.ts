@@ -5,6 +5,7 @@ import { digestOf } from '@windlass/target/canonical-json'
 import { type processProbeSchema, processSetSchema } from '@windlass/target/process-set'
 import { phases } from '@windlass/target/resource'
 import { z } from 'zod'
+import { withCurrentCare } from '../conversions/desired-care.ts'
 import { listDocuments, readFileIfPresent } from '../files/atomic-file.ts'
 import { fileOfName, type Home, setPrefix } from '../files/home.ts'
 import { defineFile } from '../files/record-file.ts'
@@ -59,6 +60,8 @@ const careSchema = z.strictObject({
   }),
   stopGraceMs: z.int().min(0),
   stopSignal: processSetSchema.shape.stopSignal,
+  /** Only the first process gets the stop signal, and passes it on. */
+  passesSignal: z.boolean().optional(),
   maxLogBytes: z.int().min(1),
   schedule: processSetSchema.shape.schedule,
   lastVote: processSetSchema.shape.lastVote,
@@ -66,7 +69,7 @@ const careSchema = z.strictObject({
   isBackedUp: z.boolean().optional(),
 })
 
-const desiredReplicaSchema = z.strictObject({
+const currentReplicaSchema = z.strictObject({
   ordinal: z.int().min(0),
   name: z.string(),
   /** Digest of the resource that this replica should run. */
@@ -76,6 +79,8 @@ const desiredReplicaSchema = z.strictObject({
   launch: launchSchema,
   care: careSchema,
 })
+
+const desiredReplicaSchema = currentReplicaSchema.transform(withCurrentCare)
 
 /** The wanted state of one process set: the file that the supervisor works from. */
 const desiredSetSchema = z.strictObject({

@@ -69,6 +69,7 @@ export function renderReplicas(options: {
     restart,
     stopGraceMs,
     stopSignal: set.stopSignal,
+    passesSignal: resource.passesSignal ?? false,
     maxLogBytes,
     schedule: set.schedule,
     lastVote: set.lastVote,

@@ -10,7 +10,7 @@ import {
 } from '../processes/process-identity.ts'
 
 /** Raise it with every change of what a supervisor reads or does: a command replaces a supervisor with a lower one. */
-export const supervisorVersion = 20
+export const supervisorVersion = 21
 
 /** Asks a supervisor to record at once which files programs have written. */
 export const checkSignal = 'SIGUSR2'

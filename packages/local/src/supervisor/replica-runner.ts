@@ -309,7 +309,9 @@ export class ReplicaRunner {
     if (cause === 'stopped') this.#context.plannedStops.noteStop(this.#set.id, name)
     if (cause === 'exited') void recordEngineOutage(this.#context, run.launch, this.#status.startedAtMs ?? Date.now())
     if (cause === 'stopped' && run.wasReady && !isStopped(home, name)) await leaveIngress(home, this.#set.id)
-    const drain = () => drainReplica({ ...run, dataDirectory: join(home.data, name), graceMs, stopSignal })
+    const passesSignal = run.wanted?.care.passesSignal
+    const drain = () =>
+      drainReplica({ ...run, dataDirectory: join(home.data, name), graceMs, stopSignal, passesSignal })
     const end = await closeGateDuring(home, run, drain)
     await untilLogged(run.handle)
     ifReadable(() => shrinkOnFullDisk(home, name, this.#status.run))

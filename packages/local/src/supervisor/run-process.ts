@@ -1,7 +1,6 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
-import { variableOfKey } from '@windlass/interfaces/process-environment'
 import type { StopSignal } from '@windlass/interfaces/stop-signal'
 import { freeBytesAt } from '../files/disk-reserve.ts'
 import { dataDirectoryVariable } from '../files/home.ts'
@@ -87,6 +86,8 @@ export async function drainReplica(options: {
   readonly graceMs: number
   /** A container gets the signal of its image instead. */
   readonly stopSignal: StopSignal | undefined
+  /** Only the first process gets the signal, and passes it on. */
+  readonly passesSignal?: boolean | undefined
 }): Promise<EndOfProcess> {
   const { handle, dataDirectory, launch, graceMs, stopSignal = 'SIGTERM' } = options
   const { identity } = handle
@@ -105,21 +106,11 @@ export async function drainReplica(options: {
   const wasRunning = isRunning(identity)
   const hasKilled = await drainGroup(group, Math.max(0, deadlineMs - Date.now()), {
     stopSignal,
-    order: launch && (runsEthereumNode(launch) || runsValidator(launch)) ? 'first' : 'all',
+    order: options.passesSignal ? 'first' : 'all',
   })
   const end = await handle.ended
   // A wrapper such as `npm start` ends at once, and leaves the real program to be killed.
   return wasRunning && hasKilled ? { code: null, signal: 'SIGKILL' } : end
-}
-
-/** The script that runs both clients passes the signal on, and a second one would end them without saving. */
-function runsEthereumNode({ entry, environment }: Launch): boolean {
-  return entry === 'bash' && variableOfKey('ordinal') in environment && variableOfKey('address') in environment
-}
-
-/** A validator's script passes the signal on, and a client may take a second one as the order to end at once. */
-function runsValidator({ environment }: Launch): boolean {
-  return variableOfKey('doppelgangerWords') in environment
 }
 
 const adoptedLookMs = 250

@@ -71,5 +71,6 @@ async function end(home: Home, { name, wanted, seen }: ReturnType<typeof replica
   if (!leader) return
   const { stopGraceMs: graceMs = 0, stopSignal } = wanted?.care ?? seen ?? {}
   const handle = adoptProcess(leader, logPathOf(home, name))
-  await drainReplica({ handle, dataDirectory, launch: wanted?.launch, graceMs, stopSignal })
+  const passesSignal = wanted?.care.passesSignal
+  await drainReplica({ handle, dataDirectory, launch: wanted?.launch, graceMs, stopSignal, passesSignal })
 }

@@ -1,3 +1,4 @@
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import { backupsIn, type DescribedBackup } from '@windlass/stack/backups'
 import type { Component, ComponentOf } from '@windlass/stack/component'
 import { originalNameOf } from '@windlass/stack/former-name'
@@ -45,8 +46,9 @@ export function renderProcesses(options: { readonly stack: Stack }): Rendered {
       const id = idOf(stack, component)
       const needed = others.flatMap((other) => neededParts(stack, { name, other }, parts.get(other)))
       const needs = [...needed, ...siblings].map((need) => idOf(stack, need)).toSorted()
+      const facts = omitEmpty({ passesSignal: runsClientScript(options.stack.components[name]) || undefined })
       return {
-        resource: { id, component, phase, needs, digest: digestOf(body), body },
+        resource: { id, component, phase, needs, digest: digestOf(body), body, ...facts },
         workload: { component, resource: id, ...workload },
       }
     }),
@@ -55,6 +57,11 @@ export function renderProcesses(options: { readonly stack: Stack }): Rendered {
     resources: rendered.map(({ resource }) => resource),
     workloads: rendered.map(({ workload }) => workload),
   }
+}
+
+/** Windlass's own scripts start a validator, and the two clients of an Ethereum node. */
+function runsClientScript(component: Component | undefined): boolean {
+  return component?.kind === 'validator' || (component?.kind === 'chain' && isEthereum(component))
 }
 
 /** An ingress does not wait for the services of a compose project that it has no route to. After a reboot, one may stay down. */

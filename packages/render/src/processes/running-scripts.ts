@@ -1,3 +1,4 @@
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import { runsForVariable } from '@windlass/interfaces/process-environment'
 import { withOutputs } from '@windlass/stack/job-outputs'
 import type { Stack } from '@windlass/stack/stack'
@@ -33,7 +34,8 @@ export function renderWithRunningScripts(
   if (running === undefined || stored?.target !== 'local') return rendered
   const before = new Set(renderProcesses({ stack: withOutputs(stored) }).resources.map(({ digest }) => digest))
   const resources = rendered.resources.map((resource) => {
-    const former = running.rendered.resources.find(({ id }) => id === resource.id)?.body as ProcessSet | undefined
+    const ran = running.rendered.resources.find(({ id }) => id === resource.id)
+    const former = ran?.body as ProcessSet | undefined
     const set = resource.body as ProcessSet
     if (!former || !scripted.includes(resource.component) || !before.has(resource.digest)) return resource
     const component = stack.components[resource.component]
@@ -55,7 +57,8 @@ export function renderWithRunningScripts(
       environment: former.environment,
       stopGraceMs,
     }
-    return { ...resource, body, digest: digestOf(body) }
+    const { passesSignal: _, ...rest } = resource
+    return { ...rest, ...omitEmpty({ passesSignal: ran?.passesSignal }), body, digest: digestOf(body) }
   })
   return { ...rendered, resources }
 }

@@ -3,10 +3,7 @@ import type { RecordStore } from '@windlass/target/record-store'
 import { defineRecord } from '@windlass/target/stored-record'
 import { z } from 'zod'
 
-/**
- * The state of nodes and disks when the last release passed. It is a separate record, which versions up to
- * format 4 never read.
- */
+/** The state of nodes and disks when the last release passed. */
 export const baselineSchema = z.object({
   version: z.literal(5).default(5),
   /** When the stack last started from nothing. What was known of its nodes before then no longer counts. */

@@ -49,6 +49,7 @@ const resourceSchema = z.strictObject({
   stays: z.literal(true).exactOptional(),
   isSlow: z.literal(true).exactOptional(),
   isGuest: z.literal(true).exactOptional(),
+  passesSignal: z.literal(true).exactOptional(),
   backupMethod: z.enum(backupPlaces).exactOptional(),
 })
 

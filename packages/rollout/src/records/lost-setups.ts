@@ -104,7 +104,7 @@ function usesOneOf({ components, outputs }: Stack, job: string, runs: readonly s
   const names = Object.values(components)
     .flatMap(usedOutputs)
     .flatMap((used) => (used.job === job && !secret.includes(used.name) ? used.name : []))
-  // Earlier versions (up to format 6) have stored values with their quotes.
+  // A value that is stored with its quotes stays so.
   const written = runs.flatMap((text) => [false, true].map((isVerbatim) => writtenOutputs(text, names, { isVerbatim })))
   return (
     names.length === 0 ||

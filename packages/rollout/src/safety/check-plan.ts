@@ -113,7 +113,7 @@ function warningOf(risk: Risk, situation: Situation): string {
   return risk.isWarning ? `${why.replace(/^the/, 'The')}. ${hint}`.trim() : `You have accepted that ${why}.`
 }
 
-/** Warns about validators without `newHistoryUntil`. Windlass up to format 4 did not set it, and adding it restarts them. */
+/** Warns about validators without `newHistoryUntil`. Windlass does not add it to one that runs, because that restarts it. */
 function unguardedHistories(effects: PlanEffects, { wanted }: Situation): readonly string[] {
   return wanted
     .filter((one) => one.signs === 'yes' && one.slashingHistory?.isRemote === false && effects.starts(one))

@@ -72,7 +72,7 @@ export async function readSituation(
     recorded,
     kept: wanted.flatMap((holder) => keptClaims({ absent, releases }, holder)),
   })
-  // Windlass up to format 4 kept no signer record, so infer the past signers from its last release.
+  // Signers that the record lacks are inferred from the last release.
   const unrecorded = [...absent, ...present].filter(({ id }) => !recorded.some((signer) => signer.id === id))
   const running = present.filter((holder) => replicasOf(known, holder).length > 0)
   const entriesOf = (holders: readonly Holder[]) =>

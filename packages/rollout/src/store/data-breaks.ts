@@ -49,7 +49,7 @@ export function breaksOfExchange(restore: Restore, kind: 'restore' | 'undo', atM
   })
 }
 
-/** Finds the last restore made by an older Windlass (up to format 7), which did not record breaks. */
+/** Without a record of the breaks, only the last restore is known. */
 async function unrecordedRestore({ target: { records }, component, signal }: BreakRequest) {
   const restore = await readRestore({ records, purpose: 'restore', component, signal }).catch(ignoreDamage)
   if (restore?.state !== 'restored') return []

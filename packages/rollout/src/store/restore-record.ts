@@ -47,7 +47,7 @@ export const restoreSchema = z.object({
   volumes: z.array(volumeSchema),
   /** The previous finished restore, which can still be undone if this one is abandoned in the `filling` state. */
   previous: z.unknown().optional(),
-  /** A resync is a restore of this one node. Earlier versions (up to format 4) read it as a restore from an archive. */
+  /** A resync is a restore of this one node. */
   node: z.string().optional(),
   /** The data source of a resync. URLs are stripped of parts that may be secret. */
   source: dataSourceSchema.optional(),

@@ -11,7 +11,7 @@ const pastSignerSchema = holderSchema.extend({
   supersedes: z.array(claimSchema),
   /** Whether it has stopped signing in a good release. A validator of Ethereum has then exported its history. */
   isRetired: z.boolean(),
-  /** Whether one of its replicas is stopped. Earlier commands (up to format 7) read this, and it stands in for a damaged record of stops. */
+  /** Whether one of its replicas is stopped. This stands in for a damaged record of stops. */
   wasStopped: z.boolean().optional(),
 })
 

@@ -31,7 +31,7 @@ export interface SetValueFlags {
 /** The content of the Secret. */
 export interface SetRecord {
   readonly values: SetValues
-  /** What the user's files said about each key when it was recorded; see {@link statementOf}. Windlass 0.6.0 recorded none. */
+  /** What the user's files said about each key when it was recorded; see {@link statementOf}. */
   readonly files: Readonly<Record<string, string>>
 }
 

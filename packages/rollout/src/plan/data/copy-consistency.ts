@@ -14,7 +14,7 @@ export function unverifiedCopies(copies: readonly Copy[]): readonly Unverified[]
     }))
 }
 
-/** Notes the copies of earlier versions (up to format 6), which leave a verdict as it is. */
+/** Notes the copies whose files were not compared, which leave a verdict as it is. */
 export function uncheckedCopyNotes(copies: readonly Copy[]): readonly string[] {
   return copies
     .filter(({ consistency }) => consistency === 'unchecked')

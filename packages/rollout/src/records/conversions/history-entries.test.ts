@@ -137,6 +137,19 @@ test.each([
   expect(release.rendered.resources).toEqual([{ ...job, backupMethod }])
 })
 
+test('an Ethereum node is known to pass its stop signal on', async () => {
+  const replica = {
+    ordinal: 0,
+    name: 'node-0',
+    ports: {},
+    environment: { WINDLASS_ORDINAL: '0', WINDLASS_ADDRESS: '' },
+  }
+  const body = { program: 'bash', replicas: [replica] }
+  const node = { id: 'processes/node', component: 'node', phase: 'core', needs: [], digest: 'a', body }
+  const { release } = await converted({ rendered: { resources: [node], workloads: [] } })
+  expect(release.rendered.resources).toEqual([{ ...node, passesSignal: true }])
+})
+
 test('an action gets its verdict too', async () => {
   const action = { ...common, version: 1, status: 'done', what: 'restart api' }
   const others = { ...verdictRecord('done', '', { ...verified, notes: ['kept'] }), 'action-record-000001': action }

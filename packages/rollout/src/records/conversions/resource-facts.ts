@@ -1,9 +1,14 @@
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
+import { passesSignal } from '@windlass/target/client-scripts'
 import type { BackupPlace } from '@windlass/target/drill'
 import { z } from 'zod'
 
 const resourceSchema = z.looseObject({ id: z.string(), body: z.unknown(), isGuest: z.boolean().optional() })
 const renderedSchema = z.looseObject({ resources: z.array(resourceSchema) })
 const preparedUpgradeSchema = z.looseObject({ version: z.literal(1) })
+
+const variablesSchema = z.object({ environment: z.record(z.string(), z.unknown()).optional() })
+const processSchema = variablesSchema.extend({ program: z.string(), replicas: z.array(variablesSchema) })
 
 const wordsSchema = z.array(z.string()).optional()
 const podSchema = z.object({
@@ -25,10 +30,15 @@ export function withResourceFacts(content: unknown): unknown {
   const rendered = renderedSchema.safeParse(content).data
   if (rendered === undefined) return content
   const resources = rendered.resources.map((resource) => {
-    const backupMethod = backupMethodOf(resource)
-    return backupMethod ? { ...resource, backupMethod } : resource
+    const facts = { backupMethod: backupMethodOf(resource), passesSignal: runsClientScript(resource.body) || undefined }
+    return { ...resource, ...omitEmpty(facts) }
   })
   return { ...rendered, resources }
+}
+
+function runsClientScript(body: unknown): boolean {
+  const set = processSchema.safeParse(body).data
+  return set !== undefined && passesSignal(set.program, { ...set.environment, ...set.replicas[0]?.environment })
 }
 
 function backupMethodOf({ id, body, isGuest }: z.infer<typeof resourceSchema>): BackupPlace | undefined {
