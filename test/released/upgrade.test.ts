@@ -106,3 +106,17 @@ test('a rollback as the first change replaces the watcher of the previous releas
   expect(Object.keys(after).filter((name) => after[name] === before[name])).toEqual(['kept-0'])
   await expect.poll(() => project.done('events'), { timeout: 60_000 }).toMatch(/[Rr]elease 3/)
 })
+
+test('`verify` replaces the watcher of the previous release before it writes a verdict', async ({ skip }) => {
+  skip(root === '', 'PREVIOUS_RELEASE names no directory of scripts/ci/build-previous.ts')
+  await using project = new ReleasedProject()
+  const components = { idle: { kind: 'service', run: ['sleep', '600'] }, watcher: { kind: 'watcher' } }
+  writeFileSync(project.path('windlass.yaml'), stringify({ name: 'shop', components }))
+  await previousIn(project)('up', '--detach')
+  const before = replicaProcesses(project.path('.windlass'))
+
+  await project.done('verify')
+  const after = replicaProcesses(project.path('.windlass'))
+  expect(Object.keys(after).filter((name) => after[name] === before[name])).toEqual(['idle-0'])
+  expect(await project.done('status')).not.toContain('blind')
+})

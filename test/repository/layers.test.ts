@@ -89,7 +89,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   ],
   'rollout/intent': ['.', 'release'],
   service: ['.'],
-  stack: ['change', 'load', 'compose', 'checks', 'derived', '.', 'conversions', 'components'],
+  stack: ['conversions', 'change', 'load', 'compose', 'checks', 'derived', '.', 'components'],
   target: ['target.ts', 'cluster-groups.ts', 'local-groups.ts', 'claims', 'warnings', '.', 'records', 'conversions'],
   windlass: [
     'main.ts',

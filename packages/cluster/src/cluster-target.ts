@@ -166,7 +166,7 @@ export function createClusterTarget(options: ClusterTargetOptions): ClusterTarge
     const resource = await storedValues.write(request.resource, request.signal)
     const applied = await applyResource(context, { ...request, resource, isHeld: probation.holds(resource) })
     mirror.applied(applied)
-    await probation.applied(resource, applied, request.signal)
+    probation.applied(resource)
   }
   return {
     description: `kubernetes (${connection.context}, namespace ${namespace})`,

@@ -1,6 +1,6 @@
 import { stackSchema } from '@windlass/stack/stack'
 import type { Resource, Workload } from '@windlass/target/resource'
-import type { DescribedRelease } from '../src/records/release.ts'
+import type { DescribedRelease } from '../src/store/described-release.ts'
 import { goodBody, type SimulatedBody, simulatedResource } from './simulated-body.ts'
 import { stackOf } from './simulated-release.ts'
 import { votersGate } from './simulated-voters.ts'

@@ -2,8 +2,8 @@ import type { ChangeContext } from '../src/change/change-context.ts'
 import { type ClusterChangeContext, moveData } from '../src/intent/move-data.ts'
 import { runRelease } from '../src/intent/release/run-release.ts'
 import { releaseIntent } from '../src/intent/release-intent.ts'
-import type { DescribedRelease } from '../src/records/release.ts'
 import { rolesOfFailover } from '../src/records/roles.ts'
+import type { DescribedRelease } from '../src/store/described-release.ts'
 import type { SimulatedTarget } from './simulated-target.ts'
 
 interface SimulatedFailover {

@@ -1,4 +1,4 @@
-import type { CheckedWorkload } from './derived/checked-workloads.ts'
+import type { CheckedWorkload } from './resolved-checks.ts'
 import { type Stack, stackSchema } from './stack.ts'
 
 /** Returns a stack that has only these checks. A watcher in a cluster gets it instead of the real one, which may hold secrets. */

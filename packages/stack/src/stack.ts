@@ -3,7 +3,6 @@ import { componentSchema } from './component.ts'
 import { externalChainSchema } from './components/external-chain.ts'
 import { nameSchema } from './components/name.ts'
 import { localPodSchema } from './components/settings/pod.ts'
-import type { CheckedWorkload } from './derived/checked-workloads.ts'
 import {
   failoverSchema,
   meshSchema,
@@ -15,6 +14,7 @@ import {
   timeoutsSchema,
 } from './environment.ts'
 import { buildsSchema } from './registry.ts'
+import type { CheckedWorkload } from './resolved-checks.ts'
 
 /** The nodes of each chain in the other clusters of an environment, and how to reach those of a cluster. */
 const elsewhereSchema = z.record(

@@ -42,14 +42,14 @@ async function heldDeployment() {
 
 test('the hold outlasts the apply of its own revision, and is extended ahead of the new pod', async () => {
   const { probation, patches } = await heldDeployment()
-  await probation.applied(api, held, signal)
+  probation.applied(api)
   expect(probation.holds(api)).toBe(true)
   await expect.poll(() => patches[0]).toEqual({ metadata: { resourceVersion: '1' }, spec: { minReadySeconds: 45 } })
 })
 
 test('the apply of another revision ends the hold', async () => {
   const { probation } = await heldDeployment()
-  await probation.applied({ ...api, digest: 'old' })
+  probation.applied({ ...api, digest: 'old' })
   expect(probation.holds(api)).toBe(false)
 })
 

@@ -43,7 +43,7 @@ export class ClusterProbation implements Probation, Disposable {
   }
 
   /** Takes note of an applied object, which has ended the hold of any other revision. */
-  async applied(resource: Resource, _live?: LiveObject, _signal?: AbortSignal): Promise<void> {
+  applied(resource: Resource): void {
     if (!this.holds(resource)) this.#forget(resource.id)
   }
 

@@ -39,6 +39,13 @@ interface CommandFacts {
   readonly environment: Readonly<Record<string, string | undefined>>
 }
 
+/** Lets this version check the keys from now on. One that is installed elsewhere may be unable to read a release that it writes. */
+export function takeOverBootCheck(home: Home, { bootCheckEntry }: CommandFacts): void {
+  const known = readBootCheck(home)
+  if (known && bootCheckEntry && known.entry !== bootCheckEntry())
+    recordFile.write(recordFile.pathIn(home), { ...known, entry: bootCheckEntry() })
+}
+
 /** Stores what a supervisor needs to check the keys of these workloads before each start. Earlier entries stay for a rollback. */
 export function recordBootCheck(home: Home, workloads: readonly Workload[], command: CommandFacts): void {
   const chains = workloads.flatMap(({ resource, gates }) =>

@@ -12,8 +12,8 @@ import { pruneImageTags } from '../images/image-tags.ts'
 import { pruneHiddenValues } from '../state/hidden-values.ts'
 import { refuseLaterFiles } from './home/damaged-files.ts'
 
-/** Stores records as files; a write is on disk when it returns. */
-export function createFileRecords(home: Home): RecordStore {
+/** Stores records as files; a write is on disk when it returns. `beforeRelease` precedes each write of a release. */
+export function createFileRecords(home: Home, beforeRelease?: () => void): RecordStore {
   const pathOf = (name: string) => join(home.records, fileOfName(name))
   return {
     async list({ prefix, signal }) {
@@ -27,6 +27,7 @@ export function createFileRecords(home: Home): RecordStore {
     async write({ name, value, signal }) {
       signal.throwIfAborted()
       ensureHome(home)
+      if (name.startsWith('release-')) beforeRelease?.()
       writeFileAtomic(pathOf(name), JSON.stringify(value), { durable: true })
     },
     copyDamaged: (name) => copyDamagedFile(home, pathOf(name)),

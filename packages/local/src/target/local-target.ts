@@ -45,7 +45,7 @@ import { serverFacts } from '../server/server-facts.ts'
 import { hasCurrentUnit, installUnit } from '../server/systemd-unit.ts'
 import { appliedSets } from '../state/applied-sets.ts'
 import { backedUpAtMs } from '../state/backup-times.ts'
-import { recordBootCheck } from '../state/boot-check-record.ts'
+import { recordBootCheck, takeOverBootCheck } from '../state/boot-check-record.ts'
 import { type DesiredSet, defaultProbing, type Probing, readDesiredSet, readDesiredSets } from '../state/desired-set.ts'
 import { overrideCompletion } from '../state/finished-jobs.ts'
 import { HiddenValues } from '../state/hidden-values.ts'
@@ -182,7 +182,7 @@ export function createLocalTarget(options: LocalTargetOptions): LocalTarget {
     volumes: localVolumes({ home, values, inherited, nodeSnapshots, until, loadable }, drillLock, () => target),
     builds: localBuilds({ ...revisionContext, values }, () => prepared?.builds ?? []),
     description: `local (${options.name ?? shortPath(home)})`,
-    records: createFileRecords(home),
+    records: createFileRecords(home, () => takeOverBootCheck(home, options)),
     lock: createLeaseLock(home, Date.now, () => repairHome(revisionContext)),
 
     keys: {

@@ -3,7 +3,8 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { loadEveryStack } from '@windlass/stack/load-stack'
 import { invalidStack } from '@windlass/stack/problem'
-import type { Stack } from '@windlass/stack/stack'
+import { type Stack, stackSchema } from '@windlass/stack/stack'
+import { currentDescription } from '@windlass/stack/stored-description'
 import type { Resource } from '@windlass/target/resource'
 import { Ajv } from 'ajv'
 import type { IStatefulSet } from 'kubernetes-models/apps/v1'
@@ -52,7 +53,8 @@ function withNode(change: object): Stack {
 }
 
 describe.each(['ffe54f8', '452eac24'])('a release made by Windlass at %s', (commit) => {
-  const running = JSON.parse(readFileSync(join(released, `${commit}.json`), 'utf8')) as RunningRelease
+  const stored = JSON.parse(readFileSync(join(released, `${commit}.json`), 'utf8'))
+  const running: RunningRelease = { ...stored, description: stackSchema.parse(currentDescription(stored.description)) }
   const before = podsOf(running.rendered.resources)
 
   test('replaces only the detector, which sets the new policy of its cache, if the file is the same', () => {

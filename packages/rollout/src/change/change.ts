@@ -70,7 +70,7 @@ export async function openChange(
   proposal: Proposal,
 ): Promise<OpenChange> {
   const { plan, situation, consents } = proposal
-  if (!lock && !isWayOut) await restartOutdatedWatcher(cancellable(held), proposal)
+  if (!lock && !isWayOut) await restartOutdatedWatcher(cancellable(held), situation.releases, plan.intent)
   if (plan.operations.length > 0) await held.hold.open()
   const disputed = await excusedDisputes(cancellable(held), plan, { before: situation.observation, consents })
   const records = lock ? undefined : new RunningRecords(held, proposal)
@@ -105,6 +105,6 @@ export async function runAndVerify(opened: OpenChange, settings: RunSettings): P
     trace = await withRemovedBlocks(held.locked, { ...trace, unverified }, running)
   }
   await records?.passedChecks(trace)
-  await warnOfBlindWatcher(cancellable(held), opened)
+  await warnOfBlindWatcher(cancellable(held), situation.releases)
   return { ...running, trace }
 }

@@ -4,7 +4,7 @@ import { holdersOf } from '@windlass/target/holders-of'
 import type { Observation } from '@windlass/target/observation'
 import type { Target } from '@windlass/target/target'
 import { replacedReplicas, unverifiedOutsideStops } from '../plan/resource/outside-stops.ts'
-import type { DescribedRelease } from '../records/release.ts'
+import type { DescribedRelease } from '../store/described-release.ts'
 import { type Finding, findingFor } from './finding.ts'
 
 /**

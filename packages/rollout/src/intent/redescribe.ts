@@ -7,7 +7,7 @@ import type { Rendered, Resource, Workload } from '@windlass/target/resource'
 import { identityOf, nameInId, objectId, withoutContentHash } from '@windlass/target/resource-id'
 import { withPossibleNeeds } from '../plan/release/resource-order.ts'
 import { partsOf } from '../records/component-state.ts'
-import type { DescribedRelease } from '../records/release.ts'
+import type { DescribedRelease } from '../store/described-release.ts'
 
 /*
  * A release holds more than its description says: code, the names of secret values, and the pods of an earlier Windlass. So it

@@ -7,8 +7,8 @@ import type { Resource } from '@windlass/target/resource'
 import { objectBody } from '@windlass/target/resource-body'
 import { isKind } from '@windlass/target/resource-id'
 import { presentRelease } from '../records/present-release.ts'
-import type { DescribedRelease } from '../records/release.ts'
 import type { RollbackChoice } from '../records/rollback-destination.ts'
+import type { DescribedRelease } from '../store/described-release.ts'
 
 /** Knows the Deployments that were scaled outside Windlass, as with `kubectl scale`. One that may sign, or has no pod, does not count. */
 export class ReplicasByHand {

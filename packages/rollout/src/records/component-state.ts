@@ -10,7 +10,8 @@ import { secretNamesOf } from '@windlass/target/object-traits'
 import type { Resource } from '@windlass/target/resource'
 import { objectBody, processBody } from '@windlass/target/resource-body'
 import { isProcessSet } from '@windlass/target/resource-id'
-import type { DescribedRelease, Release } from './release.ts'
+import type { DescribedRelease } from '../store/described-release.ts'
+import type { Release } from './release.ts'
 
 /* A component has a version, which is its program and its settings. Beside that it has sizes, and the values of its secrets. */
 

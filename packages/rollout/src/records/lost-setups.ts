@@ -6,9 +6,9 @@ import type { Stack } from '@windlass/stack/stack'
 import type { LostSetup } from '@windlass/target/release-queries'
 import { isJobWorkload, type Rendered, type Resource } from '@windlass/target/resource'
 import { isRestoredFromBefore, readBreaks } from '../store/data-breaks.ts'
+import type { DescribedRelease } from '../store/described-release.ts'
 import type { TargetAccess } from '../store/target-context.ts'
 import { readHistory } from './history.ts'
-import type { DescribedRelease } from './release.ts'
 
 /* A completed job has set up data in the components that it needs, such as tables or a contract. That data can vanish. */
 

@@ -9,6 +9,7 @@ import { objectBody } from '@windlass/target/resource-body'
 import { isKind, objectId } from '@windlass/target/resource-id'
 import { withPossibleNeeds } from '../plan/release/resource-order.ts'
 import { workloadsOf } from '../plan/workloads.ts'
+import type { DescribedRelease } from '../store/described-release.ts'
 import type { TargetAccess } from '../store/target-context.ts'
 import { componentNames, partsOf, resourcesOf } from './component-state.ts'
 import {
@@ -19,7 +20,7 @@ import {
   readRecentReleases,
   unfinishedReleases,
 } from './history.ts'
-import type { DescribedRelease, Release } from './release.ts'
+import type { Release } from './release.ts'
 
 /** Reads {@link presentRelease}. Throws `ROLLOUT_RECORD_INVALID` if a recent record is damaged. */
 export async function readPresentRelease(

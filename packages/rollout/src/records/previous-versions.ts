@@ -1,7 +1,7 @@
 import type { StoredRecords } from '@windlass/target/stored-record'
+import type { DescribedRelease } from '../store/described-release.ts'
 import { componentChange, componentNames } from './component-state.ts'
 import { listReleaseRecords } from './history.ts'
-import type { DescribedRelease } from './release.ts'
 import { type Release, releaseRecord } from './release.ts'
 
 /**

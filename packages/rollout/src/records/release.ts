@@ -57,7 +57,6 @@ export const journalEntrySchema = z.strictObject({
 })
 
 export type Release = Omit<z.infer<typeof releaseSchema>, 'format'>
-export type DescribedRelease = Readonly<Pick<Release, 'description' | 'rendered'>>
 export type ReleaseStatus = z.infer<typeof releaseStatusSchema>
 export type JournalEntry = z.infer<typeof journalEntrySchema>
 

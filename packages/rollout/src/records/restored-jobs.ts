@@ -4,11 +4,12 @@ import { isJobWorkload, type Rendered, type Resource } from '@windlass/target/re
 import { clientsOf } from '../plan/data/data-clients.ts'
 import { changedMigrators, type Migrator, migratorsOf } from '../plan/data/may-migrate.ts'
 import { isRepeatedMigration } from '../plan/data/repeated-migration.ts'
+import type { DescribedRelease } from '../store/described-release.ts'
 import { readRestore } from '../store/restore-record.ts'
 import type { TargetAccess } from '../store/target-context.ts'
 import { type Action, readActions } from './action-history.ts'
 import { lastDeployed, readHistory, releaseAt } from './history.ts'
-import type { DescribedRelease, Release } from './release.ts'
+import type { Release } from './release.ts'
 
 /* A restore can take away what a job has written, such as a migration, while the job still counts as completed. */
 

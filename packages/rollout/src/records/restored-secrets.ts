@@ -11,9 +11,10 @@ import type { Resource } from '@windlass/target/resource'
 import { objectId } from '@windlass/target/resource-id'
 import { chainGateOf } from '../plan/chain-gate.ts'
 import { usersOf } from '../plan/data/data-clients.ts'
+import type { DescribedRelease } from '../store/described-release.ts'
 import type { TargetAccess } from '../store/target-context.ts'
 import { lastDeployed, releaseAt } from './history.ts'
-import type { DescribedRelease, Release } from './release.ts'
+import type { Release } from './release.ts'
 
 interface RestoredData extends TargetAccess {
   readonly component: string

@@ -1,7 +1,7 @@
 import type { Stack } from '@windlass/stack/stack'
 import { objectBody } from '@windlass/target/resource-body'
 import { objectId } from '@windlass/target/resource-id'
-import type { DescribedRelease } from '../records/release.ts'
+import type { DescribedRelease } from '../store/described-release.ts'
 import { defaultCallMs, type RouteContext } from './route-context.ts'
 import { checksIn } from './test-request.ts'
 

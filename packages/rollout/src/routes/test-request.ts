@@ -2,14 +2,9 @@ import { mayFail } from '@windlass/errors/may-fail'
 import { callOf } from '@windlass/facts/described-request'
 import type { CallRequest } from '@windlass/interfaces/caller'
 import { withPort } from '@windlass/stack/checked-services'
-import {
-  type CheckedWorkload,
-  type CheckSetting,
-  checkedWorkloads,
-  checkSettingOf,
-  type ResolvedCheck,
-} from '@windlass/stack/checked-workloads'
+import { type CheckSetting, checkedWorkloads, checkSettingOf } from '@windlass/stack/checked-workloads'
 import type { RequestCheck } from '@windlass/stack/request-check'
+import type { CheckedWorkload, ResolvedCheck } from '@windlass/stack/resolved-checks'
 import type { Stack } from '@windlass/stack/stack'
 import { componentsIn } from '@windlass/stack/stored-stack'
 import { digestOf } from '@windlass/target/canonical-json'

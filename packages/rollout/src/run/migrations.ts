@@ -10,7 +10,7 @@ import { chainGateOf } from '../plan/chain-gate.ts'
 import { changedMigrators, type Migrator } from '../plan/data/may-migrate.ts'
 import type { OperationOf } from '../plan/plan.ts'
 import { isInFirstRun } from '../plan/replica-state.ts'
-import type { DescribedRelease } from '../records/release.ts'
+import type { DescribedRelease } from '../store/described-release.ts'
 import type { TargetContext } from '../store/target-context.ts'
 import { logIn, readMaskedLogs } from './replica-log.ts'
 

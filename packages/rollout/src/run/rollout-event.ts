@@ -87,7 +87,7 @@ export type RolloutEvent =
   | (Timed & { readonly type: 'evidence-lost'; readonly evidence: string; readonly detail: string })
   /** Something that later commands read, such as `the verdict`, could not be written; the change continues. */
   | (Timed & { readonly type: 'record-lost'; readonly what: string; readonly detail: string })
-  /** The watcher cannot read the newest release; the change has gone on all the same. */
+  /** The watcher cannot read the running release; the change has gone on all the same. */
   | (Timed & { readonly type: 'watcher-blind'; readonly reason: string })
   /** `to` is omitted if there is no release to roll back to: everything is then removed. */
   | (Timed & {

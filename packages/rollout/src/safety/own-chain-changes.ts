@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { componentsIn, type StoredComponent } from '@windlass/stack/stored-stack'
 import type { Observation } from '@windlass/target/observation'
-import type { DescribedRelease } from '../records/release.ts'
+import type { DescribedRelease } from '../store/described-release.ts'
 
 /** What a release changes in a chain of Windlass's own node that has a genesis. */
 export interface OwnChainChange {

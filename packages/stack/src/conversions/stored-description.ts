@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { checkSummary } from '../check-summary.ts'
-import type { CheckedWorkload } from '../derived/checked-workloads.ts'
+import type { CheckedWorkload } from '../resolved-checks.ts'
 
 const storedSchema = z.looseObject({ name: z.string(), components: z.record(z.string(), z.unknown()) })
 

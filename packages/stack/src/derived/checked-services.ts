@@ -1,13 +1,8 @@
 import { z } from 'zod'
 import type { ComponentOf } from '../component.ts'
+import type { AdoptedService } from '../resolved-checks.ts'
 
 export type Adopted = ComponentOf<'chart'> | ComponentOf<'manifests'>
-
-/** A Service of a chart or of manifests. */
-export interface AdoptedService {
-  readonly name: string
-  readonly ports: readonly { readonly name?: string | undefined; readonly port: number }[]
-}
 
 const labelsSchema = z.record(z.string(), z.unknown())
 const serviceSchema = z.object({

@@ -2,35 +2,12 @@ import { streamStatusPath } from '@windlass/interfaces/stream-status'
 import type { Component, ComponentOf } from '../component.ts'
 import { nameFrom } from '../components/name.ts'
 import type { RequestCheck } from '../components/settings/request-check.ts'
-import { type Adopted, type AdoptedService, servicesNamed, withPort } from './checked-services.ts'
-import { type NodeRoute, nodeRoutesOf, socketRoutesOf } from './node-routes.ts'
+import type { CheckedWorkload, ResolvedCheck } from '../resolved-checks.ts'
+import { type Adopted, servicesNamed, withPort } from './checked-services.ts'
+import { nodeRoutesOf, socketRoutesOf } from './node-routes.ts'
 
 type Components = Readonly<Record<string, Component>>
 type Route = ComponentOf<'ingress'>['routes'][number]
-
-/** A check with the ways to its workload. */
-export interface ResolvedCheck {
-  readonly request: RequestCheck
-  /** The name of the port for a direct request. A compose service may leave it open. */
-  readonly port: string | undefined
-  /** The routes through which the request reaches the workload. */
-  readonly routes: readonly { readonly host: string; readonly path: string }[]
-  /** The check of a chart or of manifests goes to one of these. Its routes are known only in the cluster. */
-  readonly services?: readonly AdoptedService[] | undefined
-  readonly isBuiltIn: boolean
-}
-
-export interface CheckedWorkload {
-  readonly name: string
-  /** `false` switches off all test requests to the workload. */
-  readonly checks: readonly ResolvedCheck[] | false
-  /** The Services of a chart or of manifests that get no test requests. */
-  readonly uncheckedServices?: readonly string[] | undefined
-  /** These routes get a JSON-RPC request by default. */
-  readonly nodeRoutes?: readonly NodeRoute[] | undefined
-  /** These routes get a WebSocket handshake by default. */
-  readonly socketRoutes?: ResolvedCheck['routes'] | undefined
-}
 
 /** Lists the workloads that have the setting `checks` or a built-in request. It accepts the components of any stored release. */
 export function checkedWorkloads(components: Components): readonly CheckedWorkload[] {

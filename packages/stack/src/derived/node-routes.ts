@@ -1,16 +1,8 @@
 import type { Component, ComponentOf } from '../component.ts'
 import { speaksEthereum } from '../components/custom-chain.ts'
+import type { NodeRoute } from '../resolved-checks.ts'
 
 type Components = Readonly<Record<string, Component>>
-
-/** A route to the JSON-RPC port of a chain's nodes. */
-export interface NodeRoute {
-  readonly host: string
-  readonly path: string
-  readonly stripPrefix?: boolean | undefined
-  /** A method that every such node serves, and that changes nothing. */
-  readonly method: string
-}
 
 /** Nodes serve these paths beside JSON-RPC, on the same port. */
 const restPath = /^\/(health|ready|live|metrics|graphql)/

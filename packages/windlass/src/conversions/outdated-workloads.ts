@@ -1,4 +1,4 @@
-import type { DescribedRelease } from '@windlass/rollout/release'
+import type { DescribedRelease } from '@windlass/rollout/described-release'
 import { componentsIn } from '@windlass/stack/stored-stack'
 import { electsMasterAnnotation, followsPasswordAnnotation } from '@windlass/target/pod-traits'
 import { objectBody } from '@windlass/target/resource-body'

@@ -1,4 +1,4 @@
-import type { CheckedWorkload } from '@windlass/stack/checked-workloads'
+import type { CheckedWorkload } from '@windlass/stack/resolved-checks'
 import type { Resource } from '@windlass/target/resource'
 import { expect, test } from 'vitest'
 import { droppedBalancerPorts, uncheckedBalancers } from './loss-warnings.ts'

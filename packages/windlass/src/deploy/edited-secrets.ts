@@ -1,4 +1,4 @@
-import type { DescribedRelease } from '@windlass/rollout/release'
+import type { DescribedRelease } from '@windlass/rollout/described-release'
 import type { WantedRelease } from '@windlass/rollout/release-context'
 import { digestOf } from '@windlass/target/canonical-json'
 import { type Resource, storedValuesAnnotation } from '@windlass/target/resource'

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
+import type { DescribedRelease } from '@windlass/rollout/described-release'
 import type { Plan } from '@windlass/rollout/plan'
-import type { DescribedRelease } from '@windlass/rollout/release'
 import type { WantedRelease } from '@windlass/rollout/release-context'
 import { changesSecretKeys } from '@windlass/rollout/reverted-secrets'
 import { digestOf } from '@windlass/target/canonical-json'

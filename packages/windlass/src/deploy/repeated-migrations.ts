@@ -1,5 +1,5 @@
+import type { DescribedRelease } from '@windlass/rollout/described-release'
 import { runsJob } from '@windlass/rollout/job-runs'
-import type { DescribedRelease } from '@windlass/rollout/release'
 import type { Precaution } from '@windlass/rollout/release-context'
 import { undoneJobs } from '@windlass/rollout/restored-jobs'
 import type { CommandContext } from '../command.ts'

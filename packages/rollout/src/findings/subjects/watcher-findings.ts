@@ -3,8 +3,8 @@ import { isRecord } from '@windlass/interfaces/json-text'
 import { watcherPaths, watchReportSchema } from '@windlass/interfaces/watcher-report'
 import { z } from 'zod'
 import { serves } from '../../plan/replica-state.ts'
-import { listReleaseRecords } from '../../records/history.ts'
-import { releaseFormat } from '../../records/release.ts'
+import { readIntactReleases } from '../../records/history.ts'
+import { recordName, releaseFormat } from '../../records/release.ts'
 import type { TargetAccess, TargetContext } from '../../store/target-context.ts'
 import { type Finding, findingFor } from '../finding.ts'
 import { receiverFinding } from './detector-findings.ts'
@@ -48,21 +48,24 @@ export async function readsNewReleases(
   return report && (report.format ?? 0) >= releaseFormat
 }
 
-/** Whether a watcher answers, and cannot read the newest release. */
+/** Whether a watcher answers, and cannot read the running release. */
 export async function isBlind(context: TargetContext, component: string): Promise<boolean> {
   const report = await askReport(context, component)
   return report !== undefined && hasLaterFormat(context, report.format)
 }
 
 export function blindText(component: string): string {
-  return `${component} is blind: it runs an earlier version of Windlass, which cannot read the newest release`
+  return `${component} is blind: it runs an earlier version of Windlass, which cannot read the running release`
 }
 
-/** Whether the newest release is stored in a later format than this one. */
+/** Whether one of the releases that a watcher reads is stored in a later format than this one. */
 async function hasLaterFormat({ target: { records }, signal }: TargetAccess, format = 0): Promise<boolean> {
-  const name = format < releaseFormat ? (await listReleaseRecords({ records, signal })).at(-1) : undefined
-  const stored = name && (await records.read({ name, signal }))
-  return isRecord(stored) && Number(stored['format']) > format
+  if (format >= releaseFormat) return false
+  const recent = await readIntactReleases({ records, signal })
+  const stored = await Promise.all(
+    recent.map(({ number }) => records.read({ name: recordName('release', number), signal })),
+  )
+  return stored.some((one) => isRecord(one) && Number(one['format']) > format)
 }
 
 const reportSchema = watchReportSchema.pick({ open: true, format: true })

@@ -8,9 +8,10 @@ import { objectBody } from '@windlass/target/resource-body'
 import { isKind, nameInId, withoutContentHash } from '@windlass/target/resource-id'
 import { z } from 'zod'
 import { latestRelease, readHistory } from '../../records/history.ts'
-import type { DescribedRelease, Release } from '../../records/release.ts'
+import type { Release } from '../../records/release.ts'
 import { migratingJobs, runsRevision, undoneJobs } from '../../records/restored-jobs.ts'
 import { hasData, isWithoutData } from '../../safety/read-situation.ts'
+import type { DescribedRelease } from '../../store/described-release.ts'
 import type { TargetAccess } from '../../store/target-context.ts'
 
 /* A job runs once for each version that the user deploys. This file finds the versions that have run, although a target would run them. */

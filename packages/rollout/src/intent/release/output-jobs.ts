@@ -8,7 +8,8 @@ import type { Target } from '@windlass/target/target'
 import type { OutputReplacement, Plan } from '../../plan/plan.ts'
 import { expectedRelease, latestRelease } from '../../records/history.ts'
 import { runsJob } from '../../records/job-runs.ts'
-import type { DescribedRelease, Release } from '../../records/release.ts'
+import type { Release } from '../../records/release.ts'
+import type { DescribedRelease } from '../../store/described-release.ts'
 import { jobOf } from './finished-runs.ts'
 
 /* Decides for each job that has written outputs whether a deploy keeps or replaces them. */

@@ -2,7 +2,7 @@ import type { Component } from '@windlass/stack/component'
 import { expect, test } from 'vitest'
 import { goodBody, simulatedResource } from '../../../testing/simulated-body.ts'
 import { chainGate, stackOf, workload } from '../../../testing/simulated-release.ts'
-import type { DescribedRelease } from '../../records/release.ts'
+import type { DescribedRelease } from '../../store/described-release.ts'
 import { impatientProbes } from './release-warnings.ts'
 
 function release(described: object, container: object): DescribedRelease {

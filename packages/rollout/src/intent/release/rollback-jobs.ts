@@ -5,10 +5,11 @@ import { effectiveDeclaration, hasSameCommand, usesData } from '../../plan/data/
 import { type Operation, type Plan, skippedJobs } from '../../plan/plan.ts'
 import { serves } from '../../plan/replica-state.ts'
 import { readHistory } from '../../records/history.ts'
-import type { DescribedRelease, Release } from '../../records/release.ts'
+import type { Release } from '../../records/release.ts'
 import { migratingJobs } from '../../records/restored-jobs.ts'
 import type { Failure, RolloutEvent } from '../../run/rollout-event.ts'
 import { hasData } from '../../safety/read-situation.ts'
+import type { DescribedRelease } from '../../store/described-release.ts'
 import type { TargetAccess } from '../../store/target-context.ts'
 
 /* A rollback must not repeat an old migration or payment, but must run an old build. Only `migrates: false` tells them apart. */

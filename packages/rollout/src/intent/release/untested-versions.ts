@@ -2,8 +2,8 @@ import type { Unverified } from '@windlass/facts/gate-state'
 import { componentsIn, hasChecks } from '@windlass/stack/stored-stack'
 import { changedMigrators } from '../../plan/data/may-migrate.ts'
 import { isRepeatedMigration } from '../../plan/data/repeated-migration.ts'
-import type { DescribedRelease } from '../../records/release.ts'
 import type { LastingEffect } from '../../records/verdict-schema.ts'
+import type { DescribedRelease } from '../../store/described-release.ts'
 
 /**
  * Names the services that a rollback has returned to data which a migration job has since changed, and that nothing has tested on it.

@@ -10,6 +10,7 @@ import type { ChangeContext, Hold } from '../../change/change-context.ts'
 import { lookCloser } from '../../change/checked-advice.ts'
 import { holdLocks } from '../../change/hold-locks.ts'
 import type { Intent } from '../../change/intent.ts'
+import { restartOutdatedWatcher, warnOfBlindWatcher } from '../../change/outdated-watcher.ts'
 import { onlyGates } from '../../plan/clearance.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { planRelease } from '../../plan/release/plan-release.ts'
@@ -150,6 +151,13 @@ function standingFailure(
   return differs ? { ...broken.failure, detail, hint: '`windlass status` names the next step.' } : undefined
 }
 
+/** Writes the running release, which a watcher of an earlier version could not read afterwards. The caller holds the lock. */
+async function inSightOfWatcher(context: ChangeContext, release: Release, write: () => Promise<void>): Promise<void> {
+  await restartOutdatedWatcher(context, [release])
+  await write()
+  await warnOfBlindWatcher(context, [release])
+}
+
 /** Stores what is still not verified, unless another release runs by now. */
 function recordOutcome(options: VerifyOptions, release: Release, verdict: Verdict): Promise<void> {
   const task = async (signal: AbortSignal) => {
@@ -157,7 +165,9 @@ function recordOutcome(options: VerifyOptions, release: Release, verdict: Verdic
     const running = expectedRelease(await readRecentReleases(stored))
     if (running?.createdAtMs !== release.createdAtMs) return
     const { stays = [], testRequests } = running.verdict ?? {}
-    await writeRelease({ ...stored, release: { ...release, verdict: { ...verdict, stays, testRequests } } })
+    await inSightOfWatcher(options, release, () =>
+      writeRelease({ ...stored, release: { ...release, verdict: { ...verdict, stays, testRequests } } }),
+    )
   }
   return options.hold ? task(options.hold.lost) : withLock({ ...options, task })
 }
@@ -197,7 +207,7 @@ function settle(options: VerifyOptions, release: Release, verdict: Verdict): Pro
     const releases = await readRecentReleases(stored)
     if (releases.at(-1)?.number !== release.number) return release
     const deployed: Release = { ...release, status: 'deployed', verdict }
-    await writeRelease({ ...stored, release: deployed })
+    await inSightOfWatcher(options, release, () => writeRelease({ ...stored, release: deployed }))
     const remarks = await change({ ...options, hold }, cleanupIntent(release, releases)).catch((error: unknown) => ({
       paragraph: `Objects that are no longer needed were not removed, and the next release tries again: ${describeError(error).message}`,
     }))
@@ -281,11 +291,8 @@ function closeByHand(context: ChangeContext & CheckContext, components: readonly
     const closed = closable.filter(({ subject = '' }) => components.includes(subject))
     for (const [kind, checks] of Map.groupBy(closed, (check) => check.kind))
       await checkTable[kind].forget?.(now, checks)
-    await storeChecks(
-      now,
-      now.release,
-      open.filter((check) => !closed.includes(check)),
-    )
+    const remaining = open.filter((check) => !closed.includes(check))
+    await inSightOfWatcher(now, now.release, () => storeChecks(now, now.release, remaining))
   }
   return withLock({ ...context, task })
 }

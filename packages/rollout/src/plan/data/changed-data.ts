@@ -1,7 +1,7 @@
 import { componentsIn } from '@windlass/stack/stored-stack'
 import { processBody } from '@windlass/target/resource-body'
 import { isProcessSet } from '@windlass/target/resource-id'
-import type { DescribedRelease } from '../../records/release.ts'
+import type { DescribedRelease } from '../../store/described-release.ts'
 import { chainGateOf } from '../chain-gate.ts'
 import type { Operation } from '../plan.ts'
 import { changedMigrators, type Migrator, migratorsOf } from './may-migrate.ts'

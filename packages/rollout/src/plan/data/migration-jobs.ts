@@ -3,7 +3,7 @@ import { componentsIn } from '@windlass/stack/stored-stack'
 import type { MigrationJob } from '@windlass/target/migration-job'
 import { isJobObject } from '@windlass/target/object-traits'
 import { z } from 'zod'
-import type { DescribedRelease } from '../../records/release.ts'
+import type { DescribedRelease } from '../../store/described-release.ts'
 import { migratorsOf } from './may-migrate.ts'
 
 const defaultDeadlineSchema = z.object({ spec: z.object({ activeDeadlineSeconds: z.literal(defaultDeadlineSeconds) }) })

@@ -1,6 +1,7 @@
 import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import { passesSignal } from '@windlass/target/client-scripts'
 import type { BackupPlace } from '@windlass/target/drill'
+import { hasKindName } from '@windlass/target/resource-id'
 import { z } from 'zod'
 
 const resourceSchema = z.looseObject({ id: z.string(), body: z.unknown(), isGuest: z.boolean().optional() })
@@ -43,7 +44,7 @@ function runsClientScript(body: unknown): boolean {
 
 function backupMethodOf({ id, body, isGuest }: z.infer<typeof resourceSchema>): BackupPlace | undefined {
   const spec =
-    !isGuest && /^batch\/v1\/CronJob\/.*-backup$/.test(id)
+    !isGuest && hasKindName(id, 'CronJob') && id.endsWith('-backup')
       ? cronJobSchema.safeParse(body).data?.spec.jobTemplate.spec.template.spec
       : undefined
   if (spec === undefined) return undefined

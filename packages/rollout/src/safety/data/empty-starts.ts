@@ -9,7 +9,7 @@ import type { Rendered } from '@windlass/target/resource'
 import { processBody } from '@windlass/target/resource-body'
 import { isProcessSet } from '@windlass/target/resource-id'
 import { lastDeployed } from '../../records/history.ts'
-import type { DescribedRelease } from '../../records/release.ts'
+import type { DescribedRelease } from '../../store/described-release.ts'
 import {
   dataExcept,
   dataOf,

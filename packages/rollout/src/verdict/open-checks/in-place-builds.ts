@@ -7,7 +7,8 @@ import type { AnyOperation } from '../../plan/action-operation.ts'
 import { effectiveDeclaration, migratorsOf } from '../../plan/data/may-migrate.ts'
 import { readActions } from '../../records/action-history.ts'
 import { readHistory } from '../../records/history.ts'
-import type { DescribedRelease, Release } from '../../records/release.ts'
+import type { Release } from '../../records/release.ts'
+import type { DescribedRelease } from '../../store/described-release.ts'
 import type { TargetAccess } from '../../store/target-context.ts'
 
 /* A program without `prepare` reads its build output in the user's directory, which no release stores. */
