@@ -7,6 +7,8 @@ while [ -L "$self" ]; do
 done
 here=$(cd "${self%/*}" && pwd -P) || exit
 program=${here%/*}/app/src/programs/windlass.mjs
+# With this much room for new objects, a short command needs no garbage collection.
+heap=--min-semi-space-size=32
 
 # Some package managers install the one of every platform, and none of them runs without its C library, as on Alpine.
 case $(uname -sm) in
@@ -20,14 +22,14 @@ esac
 directory=$here
 while [ -n "$directory" ] && [ -e "$library" ]; do
   for node in "$directory"/node_modules/node-*"$platform"/bin/node; do
-    [ -x "$node" ] && exec "$node" "$program" "$@"
+    [ -x "$node" ] && exec "$node" "$heap" "$program" "$@"
   done
   directory=${directory%/*}
 done
 
 version=$(node --version 2>/dev/null)
 case $version in
-  v2[4-9].* | v[3-9][0-9].*) exec node "$program" "$@" ;;
+  v2[4-9].* | v[3-9][0-9].*) exec node "$heap" "$program" "$@" ;;
 esac
 echo "windlass needs Node.js 24 or newer, and found ${version:-none}: install it, or install windlass with its optional dependencies." >&2
 exit 1

@@ -14,7 +14,7 @@ test('the installed command runs on the Node.js of its own platform, also if tha
       chmodSync(whole, 0o755)
     }
     for (const platform of ['bin-darwin-arm64', 'darwin-x64', 'linux-arm64', 'linux-x64'])
-      write(`node-${platform}/bin/node`, (path) => writeFileSync(path, `#!/bin/sh\necho "${platform}" "$2"\n`))
+      write(`node-${platform}/bin/node`, (path) => writeFileSync(path, `#!/bin/sh\necho "${platform}" "$3"\n`))
     write('windlass/bin/windlass', (path) => copyFileSync(resolve('scripts/build/launcher.sh'), path))
     write('.bin/windlass', (path) => symlinkSync('../windlass/bin/windlass', path))
     const said = execFileSync(join(directory, 'node_modules/.bin/windlass'), ['status'], { encoding: 'utf8' })

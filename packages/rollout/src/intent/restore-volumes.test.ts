@@ -66,7 +66,7 @@ test('a replicated cache is restored only as a whole', async () => {
   const restoreOf = (name: string, kind: string, mode: 'restore' | 'beside' = 'restore') => {
     const release = {
       rendered: regionRelease(true),
-      description: stackOf({ n: { kind, image: 'n', ports: { data: 6379 } } }),
+      description: stackOf({ n: kind === 'cache' ? { kind } : { kind, image: 'n', ports: { sql: 5432 } } }),
       isApplied: true,
     }
     return regions.run((command) => command.restore('eu', { release, name, mode, isDryRun: true }))
