@@ -1,10 +1,11 @@
 import { spawnSync } from 'node:child_process'
-import { globSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, globSync, readFileSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { beforeEach, expect, test } from 'vitest'
 import { homeAt } from '../../../packages/local/src/files/home.ts'
 import { presentSupervisor } from '../../../packages/local/src/state/supervisor-claim.ts'
 import { nodeImage } from '../../support/edits/system.ts'
+import { writeWatchedStack } from '../../support/harness/backed-up-place.ts'
 import { engineOf, requireCompose } from '../../support/harness/docker-engine.ts'
 import { imageRegistry } from '../../support/harness/image-registry.ts'
 import { Place } from '../../support/harness/place.ts'
@@ -391,6 +392,97 @@ test('a supervisor that finds its container replaced leaves the service to compo
   expect(compose('ps', '--services', '--status=running')).toBe('api')
   await place.done(['up', '--detach', '--yes', '--boot=false'])
   expect(docker('exec', `${project}-db-1`, 'cat', '/data/rows')).toBe('second')
+})
+
+/** Describes a service whose data lies in a folder that `moveTo` chooses. */
+function movableService(place: Place, name: string) {
+  const engine = engineOf(place)
+  return {
+    ...engine,
+    ...programProject(place),
+    moveTo(folder: string) {
+      place.write(`${folder}/rows`, folder)
+      const services = { [name]: { ...service, volumes: [`./${folder}:/data`] } }
+      place.write('compose.yaml', JSON.stringify({ services }))
+    },
+    rows: () => engine.docker('exec', `${engine.project}-${name}-1`, 'cat', '/data/rows'),
+    up: () => place.done(['up', '--detach', '--yes', '--boot=false']),
+    [Symbol.dispose]: () => void engine.compose('down'),
+  }
+}
+
+test.for([
+  ['db', 'second'],
+  ['signer', 'first'],
+] as const)(
+  'a move of the data of %s outlasts `compose down`, until `up` applies the %s folder',
+  async ([name, folder]) => {
+    await using place = await Place.make()
+    using shop = movableService(place, name)
+    shop.moveTo('first')
+    await shop.up()
+    shop.moveTo('second')
+    shop.compose('up', '--detach')
+    await expect.poll(() => existsSync(join(place.home, `data/${name}-0/replacement.json`))).toBe(true)
+    shop.compose('down')
+    shop.moveTo(folder)
+    const status = await shop.windlass('status')
+    expect(status).toContain(`compose has replaced the containers of ${name}`)
+    expect(status).not.toContain('windlass start')
+    expect(await shop.windlass(`start ${name}`)).toMatch(/^1 .*compose has last run.*second at \/data.*`windlass up`/s)
+    await shop.up()
+    if (name === 'signer') await place.done(['start', name])
+    expect(shop.rows()).toBe(folder)
+  },
+)
+
+test('a move of data that no supervisor has seen keeps `start` from the earlier folder', async () => {
+  await using place = await Place.make()
+  using shop = movableService(place, 'db')
+  shop.moveTo('first')
+  await shop.up()
+  shop.compose('down')
+  await expect.poll(() => shop.windlass('status')).toContain('db-0 was stopped through Docker')
+  shop.moveTo('second')
+  for (const command of ['start', 'start db-0'])
+    expect(await shop.windlass(command)).toMatch(/^1 .*db-0 would start with \S+first at \/data.*`windlass up`/s)
+  shop.moveTo('first')
+  await place.done(['start', 'db'])
+  expect(shop.rows()).toBe('first')
+})
+
+test.for([{ stop: true }, { before: ['true'] }])(
+  'a backup with %j fails after a move of the data by compose, until `up`',
+  async (settings) => {
+    await using place = await Place.make()
+    using shop = movableService(place, 'db')
+    place.write('password', 'a long password for the copies')
+    const copies = { to: join(place.directory, 'copies'), password: { from: 'file', path: 'password' } }
+    shop.moveTo('first')
+    writeWatchedStack(place, { shop: { kind: 'compose', backups: { db: { method: 'copy', ...settings, copies } } } })
+    await shop.up()
+    shop.moveTo('second')
+    shop.compose('up', '--detach')
+    await expect.poll(() => shop.windlass('status')).toContain('run by compose')
+    expect(await shop.windlass('backup db')).toMatch(/^1 .*second at \/data.*`windlass up`/s)
+    await shop.up()
+    await place.done(['backup', 'db'])
+  },
+)
+
+test('a signer that only compose runs raises no alarm, but a second instance does', async () => {
+  await using place = await Place.make()
+  using shop = movableService(place, 'signer')
+  shop.moveTo('first')
+  writeWatchedStack(place, { shop: { kind: 'compose', signs: { signer: true } } })
+  await shop.up()
+  shop.compose('down')
+  shop.compose('up', '--detach')
+  await expect.poll(() => shop.windlass('status')).toMatch(/run by compose.*has replaced the containers.* up\b/s)
+  expect(await shop.windlass('status')).not.toContain('sign twice')
+  const second = shop.compose('run', '--detach', '--rm', 'signer')
+  using _ = { [Symbol.dispose]: () => void shop.docker('rm', '--force', second) }
+  expect(await shop.windlass('status')).toMatch(/signer-run-\w+ runs outside Windlass.*may sign twice/)
 })
 
 test('an old container stays if no successor mounts its volume', async () => {

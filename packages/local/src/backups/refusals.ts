@@ -4,6 +4,7 @@ import { isAbsolute, join } from 'node:path'
 import { CodedError } from '@windlass/errors/coded-error'
 import { mayFail } from '@windlass/errors/may-fail'
 import { digestOf } from '@windlass/target/canonical-json'
+import { replacementFinder } from '../compose/replacements.ts'
 import { writeFileAtomic } from '../files/atomic-file.ts'
 import {
   entriesOf,
@@ -15,6 +16,7 @@ import {
   realDirectory,
 } from '../files/file-facts.ts'
 import type { Home } from '../files/home.ts'
+import type { DesiredReplica } from '../state/desired-set.ts'
 import type { DataMount } from './compose-mounts.ts'
 import type { Repository } from './copies/restic.ts'
 
@@ -43,6 +45,20 @@ export function refuseDeletedMount(replica: string, { directory, target }: DataM
   throw new CodedError('LOCAL_BACKUP_FAILED', `${directory}, which ${replica} mounts at ${target}, does not exist.`, {
     hint: 'Mount its disk, restore it with `windlass restore`, or leave it out with `paths`.',
   })
+}
+
+/** A copy of the data that compose has left behind would pass for the newest backup. A watcher reports only the message. */
+export function refuseAbandonedData(home: Home, replicas: readonly DesiredReplica[]): void {
+  const replacementOf = replacementFinder(home)
+  for (const replica of replicas) {
+    const otherData = replacementOf(replica)?.otherData
+    if (otherData === undefined) continue
+    throw new CodedError(
+      'LOCAL_BACKUP_FAILED',
+      `Compose has run ${replica.name} with ${otherData}, which no backup holds until you run \`windlass up\`.`,
+      { hint: 'Take the service back from compose with that command, and repeat the backup.' },
+    )
+  }
 }
 
 /** The restore of a dump empties all mounts of its backup, also one with other files, such as init scripts. */

@@ -29,7 +29,14 @@ import { dataTool } from './data-tool.ts'
 import { dataInUse, findDataUsers } from './data-users.ts'
 import { type DumpKind, dumpCommandOf } from './dump-commands.ts'
 import type { PlacedCommand } from './placed-command.ts'
-import { recordUsed, refuseDeletedMount, refuseLinkedData, refuseMissingDisk, refuseSeveralMounts } from './refusals.ts'
+import {
+  recordUsed,
+  refuseAbandonedData,
+  refuseDeletedMount,
+  refuseLinkedData,
+  refuseMissingDisk,
+  refuseSeveralMounts,
+} from './refusals.ts'
 import { dumpVariables, inReplica, type ReplicaCommand } from './replica-command.ts'
 import { runOnKill } from './run-on-kill.ts'
 
@@ -53,6 +60,7 @@ export async function takeBackup(context: BackupContext, request: BackupRequest)
   const { resource, repository, backup } = backedUp
   const replicas = readDesiredSet(context.home, resource.id)?.replicas ?? []
   if (replicas.length === 0) throw failed(`${request.component} does not run.`, 'Start it with `windlass up`.')
+  refuseAbandonedData(context.home, replicas)
   await checkBackup(context, request)
   // No replica stops for a destination that cannot be reached.
   const earlier = await openRepository(repository, request)

@@ -15,6 +15,7 @@ import type { HiddenValues } from '../state/hidden-values.ts'
 import { processSetOf } from '../state/render-desired.ts'
 import { readVolumeRecord } from './compose-volumes.ts'
 import { readMounted, refuseLostWrites } from './mounted-files.ts'
+import { forgetReplacement, haveSameMounts } from './replacement-record.ts'
 import { findTakeover, refuseOtherFiles, type Takeover } from './takeover.ts'
 
 /** The containers of compose projects with their images and mounted files, by the names of their replicas. */
@@ -80,6 +81,10 @@ export async function prepareProjects(options: PrepareOptions): Promise<Prepared
   }
   const complete = withFollowed(containers)
   const takeover = findTakeover({ home, runtime, containers: complete, values })
+  // Files that describe the mounts of the release again are the way back from a replacement on other data.
+  for (const [name, container] of options.isPlanned ? [] : described)
+    if (isRead(container) && haveSameMounts(container, running.get(name)?.container?.compose))
+      forgetReplacement(join(home.data, name))
   return { containers: complete, mounted, takeover }
 }
 

@@ -5,6 +5,7 @@ import { askRuntime } from '../processes/container-runtime.ts'
 import type { DesiredReplica } from '../state/desired-set.ts'
 import { composeLabels, type EngineContainer, hasEnded } from './engine-containers.ts'
 import { foreignContainers, isCopyOf, isRetired, recordedPredecessors } from './predecessors.ts'
+import { recordedReplacement, recordReplacement } from './replacement-record.ts'
 import { dataBeyond } from './takeover.ts'
 import { isUnstarted } from './unstarted-copies.ts'
 
@@ -13,7 +14,10 @@ import { isUnstarted } from './unstarted-copies.ts'
 /** An observation has a time limit, which a silent engine must not use up. */
 const answerMs = 5_000
 
-/** Finds the container among the `copies` of a replica that keeps it from starting: one that runs, or has run on other data. */
+/**
+ * Finds the container among the `copies` of a replica that keeps it from starting: one that runs, or has run on other data. If
+ * compose has removed its container, the record answers.
+ */
 export function replacementAmong(
   copies: readonly EngineContainer[],
   { launch: { container, dataDirectory } }: DesiredReplica,
@@ -25,7 +29,14 @@ export function replacementAmong(
     .filter((copy) => !isRetired(copy) && !isUnstarted(copy))
     .filter(({ Id, Name }) => !agreed.some(({ id, name }) => id === Id && name === Name))
     .map((copy) => ({ container: copy.Name, isRunning: !hasEnded(copy), otherData: dataBeyond(copy, compose) }))
+  if (found.length === 0) return recordedReplacement(dataDirectory)
   return found.find(({ isRunning }) => isRunning) ?? found.find(({ otherData }) => otherData !== undefined)
+}
+
+/** Records the replacement of a stopped replica, while its container exists. */
+export function noteReplacement(home: Home, replica: DesiredReplica): void {
+  const replacement = replacementFinder(home)(replica)
+  if (replacement) ifReadable(() => recordReplacement(replica.launch.dataDirectory, replacement))
 }
 
 /** Returns a function that finds the replacement of a stopped replica. It asks the engine once for each project. */

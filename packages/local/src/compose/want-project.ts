@@ -14,6 +14,7 @@ import { recordVolumes } from './compose-volumes.ts'
 import { prepareOverlays } from './mounted-files.ts'
 import { recordedPredecessors, recordPredecessors, reinstate } from './predecessors.ts'
 import { mountedVersion, type PreparedProjects } from './prepare-project.ts'
+import { forgetReplacement, haveSameMounts } from './replacement-record.ts'
 import type { Takeover } from './takeover.ts'
 
 /** Records what the containers of a compose project need before they start: predecessors, volumes and mounted files. */
@@ -23,6 +24,7 @@ export async function wantProject(
   replicas: readonly DesiredReplica[],
   takeover: Takeover | undefined,
 ): Promise<void> {
+  const applied = readDesiredSet(home, id)?.applied ?? []
   for (const { name, revision, launch } of replicas) {
     const { container: { compose: container } = {}, dataDirectory } = launch
     if (container === undefined) continue
@@ -38,6 +40,8 @@ export async function wantProject(
     )
     if (latest?.isDone && !isKnownRun) recordFinished(home, name, { id, revision, needs: [] })
     if (latest) recordPredecessors(dataDirectory, found)
+    const before = applied.find((one) => one.name === name)?.launch.container?.compose
+    if (latest || !haveSameMounts(container, before)) forgetReplacement(dataDirectory)
     // The others may be surplus instances, which have started later.
     const namesake = found.find((one) => one.isRunning && one.name === container.name)
     recordVolumes(dataDirectory, container, (namesake ?? latest)?.volumes ?? {})

@@ -26,9 +26,13 @@ export function secondInstanceFindings(
     const facts = 'a second instance of a node would not be seen, because the engine does not list its containers'
     return [findingFor('not-seen', { facts })]
   }
+  // These are the only instances of their replicas, and have a finding of their own. A user's stop may mean that the key has moved.
+  const inPlace = replacedReplicas(observation?.resources ?? [])
+    .filter(({ isStoppedOutside }) => isStoppedOutside)
+    .map(({ replacement }) => replacement.container)
   return instances.flatMap(({ service, container }): readonly Finding[] => {
     const node = nodes.find(({ name }) => name === service)
-    if (node === undefined) return []
+    if (node === undefined || (maySign(node.signs) && inPlace.includes(container))) return []
     return [
       {
         cause: 'key-shared',

@@ -3,6 +3,7 @@ import { consentsOf } from '@windlass/rollout/consent'
 import { startAllIntent, startIntent, stopIntent, stoppedOrStarted } from '@windlass/rollout/replica-intents'
 import { stopRemoved } from '@windlass/rollout/stop-removed'
 import { type CommandContext, type CommandResult, done, exitCode } from '../command.ts'
+import { refuseMovedData } from '../deploy/moved-data.ts'
 import { undeployedEdits } from '../deploy/undeployed-edits.ts'
 import { commandWords } from '../load/command-words.ts'
 import { openRunningTarget, type RunningFlags } from '../load/running-release.ts'
@@ -77,6 +78,11 @@ async function stopOrStart(
           held = found
         })
       : intentOf(named, replicaSelection)
+  if (command === 'start')
+    await refuseMovedData(target, context, async () => {
+      const silent = procedureOf(command, target, context, { emit: () => undefined })
+      return stoppedOrStarted((await change(silent, intent, { consents: consentsOf(options), isDryRun: true })).plan)
+    })
   const result = await change(procedure, intent, { consents: consentsOf(options), isDryRun })
   throwFailure(result)
   const names = stoppedOrStarted(result.plan)

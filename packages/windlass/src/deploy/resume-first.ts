@@ -11,11 +11,12 @@ import { holdersOf } from '@windlass/target/holders-of'
 import { type Rendered, versionsOf } from '@windlass/target/resource'
 import { delayReporter, procedureOf } from '../operate/procedure.ts'
 import type { DeployOptions } from './deploy-options.ts'
+import { movedData } from './moved-data.ts'
 import { undeployedEdits } from './undeployed-edits.ts'
 
 /**
  * Starts the last release again after a power cut, if there are edits to deploy. It then serves during their build, and they get the
- * same tests as in any deploy. A stack with a signer, or with an unfinished release, starts only with its deploy.
+ * same tests as in any deploy. A stack with a signer, with moved data or with an unfinished release starts only with its deploy.
  *
  * `up` starts what ran and ends with `WINDLASS_ONLY_STARTED` if its deploy would repeat an interrupted or failed migration, or undo a
  * rollback. `planned` renders that deploy.
@@ -57,6 +58,7 @@ export async function resumeFirst(options: DeployOptions, planned: () => Promise
       'Fix or revert them',
     )
   if (holdersOf(release).some(({ signs }) => maySign(signs))) return
+  if ((await movedData(release, context)).size > 0) return
   if (context.format === 'text')
     context.terminal.stderr.write(`starting release ${release.number} again, which serves meanwhile\n`)
   // The edits may be the remedy for whatever keeps it from starting.

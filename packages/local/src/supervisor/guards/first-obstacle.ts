@@ -1,3 +1,5 @@
+import { noteReplacement } from '../../compose/replacements.ts'
+import { isStopped } from '../../state/stops.ts'
 import type { Adopt } from '../outside-stops.ts'
 import type { RunnerContext, SetFacts, StartObstacle } from '../runner-context.ts'
 import { followBlockedStart } from './blocked-signer.ts'
@@ -16,6 +18,7 @@ export async function findFirstObstacle(
 ): Promise<StartObstacle | undefined> {
   const { home, running, powerCut } = context
   const { set, wanted } = start
+  if (isStopped(home, wanted.name)) noteReplacement(home, wanted)
   completeFailedStart(context, set, wanted)
   await undoFailedReplacement(home, set.id, wanted)
   await followBlockedStart(home, set.id, wanted)
