@@ -485,6 +485,18 @@ test('a signer that only compose runs raises no alarm, but a second instance doe
   expect(await shop.windlass('status')).toMatch(/signer-run-\w+ runs outside Windlass.*may sign twice/)
 })
 
+test('after a rollback, only the edited files of a project count as not deployed', async () => {
+  await using place = await Place.make()
+  using shop = movableService(place, 'db')
+  place.write('.env', 'UNUSED=1\n')
+  shop.moveTo('first')
+  await shop.up()
+  place.write('compose.yaml', place.read('compose.yaml').replace('sleep 600', 'sleep 601'))
+  await place.done(['deploy'])
+  await place.done(['rollback', '--yes'])
+  expect(await shop.windlass('status')).toContain('Not deployed: compose.yaml. To apply')
+})
+
 test('an old container stays if no successor mounts its volume', async () => {
   await using place = await Place.make()
   using shop = startShop(place)

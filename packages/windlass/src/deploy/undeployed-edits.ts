@@ -153,7 +153,14 @@ async function editedComposeFiles(
   const running = knownStack(release.description)
   const { stack, paths } = await readComposeProjects(withUnreadProjects(running, undefined), context, target.hide)
   const isSame = canonicalJson(stack.components) === canonicalJson(running.components)
-  return isSame ? [] : paths.filter((path) => mayBeNewer(path, release))
+  if (isSame) return []
+  const { intent } = release
+  if (intent.kind !== 'rollback') return paths.filter((path) => mayBeNewer(path, release))
+  // A rollback undoes the edits since the release to which it returns.
+  const { releases } = await readHistory({ records: target.records, signal: context.interruption.drain })
+  const sinceMs = releases.find(({ number }) => number === intent.to)?.createdAtMs ?? 0
+  const edited = paths.filter((path) => statSync(path).mtimeMs > sinceMs)
+  return edited.length > 0 ? edited : paths
 }
 
 /** Flags and variables also make a release differ from its files, so an untouched file counts only after a rollback. */
