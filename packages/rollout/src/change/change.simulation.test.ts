@@ -281,7 +281,7 @@ describe('a component that fails during a release', () => {
   })
 })
 
-it('the verdict is stored beside its release, and yields to what an older command writes there', async () => {
+it('the verdict is stored in its release', async () => {
   const { deploy, releases } = simulate()
   await deploy(chainRelease({}))
   const result = await deploy(chainRelease({ app: { version: 2, behaviour: 'crash' } }))

@@ -76,7 +76,7 @@ export const verdictSchema = z.object({
   /** The changed services that have passed no test request. They do not affect the outcome. */
   untestedServices: z.array(z.string()).readonly().optional(),
   stays: z.array(lastingEffectSchema).readonly(),
-  /** The next step, if there is one. */
+  /** The next step comes first. Any others are alternatives. */
   next: z.array(nextStepSchema).readonly(),
 })
 
@@ -123,6 +123,6 @@ export function verdictLines(
     ...unverified
       .filter((check) => !(check.failure && whyKept) && !harms.includes(check))
       .map((check) => withCommandWords(unverifiedLine(check), windlass)),
-    ...next.map((step) => nextStepLine(step, windlass)),
+    ...next.slice(0, 1).map((step) => nextStepLine(step, windlass)),
   ]
 }

@@ -75,7 +75,8 @@ async function showAction(number: number, flags: RunningFlags, context: CommandC
   const signal = context.interruption.drain
   const found = await readAction({ records, signal }, number)
   const verdict = verdictOf(found.action)
-  return done({ ...found, verdict }, [...actionLines(found.action), ...measurementLines(verdict?.testRequests)])
+  const action = { ...found.action, paragraph: paragraphOf(found.action) }
+  return done({ ...found, action, verdict }, [...actionLines(found.action), ...measurementLines(verdict?.testRequests)])
 }
 
 async function showRelease(number: number, flags: RunningFlags, context: CommandContext): Promise<CommandResult> {
@@ -102,6 +103,7 @@ async function listHistory(flags: RunningFlags, context: CommandContext): Promis
   const rows = releases.map((release) => ({ ...releaseSummary(release, releases), verdict: verdictOf(release) }))
   const actions = (await readActions({ records, signal })).map(({ operations: _, ...summary }) => ({
     ...summary,
+    paragraph: paragraphOf(summary),
     verdict: verdictOf(summary),
   }))
   const outputs = await readJobRuns(records, signal)

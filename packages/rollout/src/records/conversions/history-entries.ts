@@ -67,8 +67,7 @@ async function recordedVerdict(
   const { number, status, createdAtMs, paragraph = '' } = entry
   const digest = digestOf([number, status, createdAtMs, paragraph])
   const verdict = (await readVerdicts(stored))?.verdicts.findLast((one) => one.digest === digest)?.verdict
-  // Up to format 9, `next` listed alternatives, of which the first is the usual one.
-  return verdict && { ...verdict, unverified: verdict.unverified.map(withFields), next: verdict.next.slice(0, 1) }
+  return verdict && { ...verdict, unverified: verdict.unverified.map(withFields) }
 }
 
 function withEffect(operation: z.infer<typeof operationsSchema>[number]): unknown {
