@@ -39,6 +39,11 @@ test('a backup changes no adopted object, and its pods set no group on the volum
   expect(JSON.stringify(of('orders-backup', after))).not.toContain('fsGroup')
 })
 
+test('only the CronJob of a backup states its method', async () => {
+  const stated = (await resourcesWith({ orders })).filter(({ backupMethod }) => backupMethod)
+  expect(stated).toMatchObject([{ id: 'batch/v1/CronJob/orders-backup', backupMethod: 'copy' }])
+})
+
 test('go-live names the claims that have no backup', async () => {
   const waived = async (backups?: object) =>
     goLiveChecks(await stackWith(backups)).flatMap(({ kind, title }) =>

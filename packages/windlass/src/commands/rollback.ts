@@ -36,6 +36,7 @@ import {
   rollbackDestination,
 } from '@windlass/rollout/rollback-destination'
 import { runRelease } from '@windlass/rollout/run-release'
+import { keptEditWarnings, refuseUnmeantRollback } from '@windlass/rollout/unmeant-rollback'
 import { currentNameOf } from '@windlass/stack/former-name'
 import type { Stack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, done, usageError } from '../command.ts'
@@ -173,7 +174,9 @@ async function chooseDestination(
   const asked = { ...known, number: requested }
   const release = rollbackDestination(asked)
   const { number } = release
-  const isPlain = flags.release === undefined && !flags.component && !flags.restore && !flags.emergency
+  const isUnnamed = flags.release === undefined && !flags.restore && !flags.emergency
+  if (isUnnamed) refuseUnmeantRollback(asked, release)
+  const isPlain = isUnnamed && !flags.component
   const scoped = isPlain ? await withinScope(asked, release, { target, signal }) : undefined
   const choice: RollbackChoice = scoped?.choice ?? asked
   const components = choice.only ?? []
@@ -199,6 +202,7 @@ async function chooseDestination(
       ...(scoped?.warnings ?? []),
       ...(state.warnings ?? []),
       ...brokenReleaseWarnings(choice, release),
+      ...keptEditWarnings(choice, release),
       ...(breaking ? [breakingMigrationText(number, breaking)] : []),
       ...(only ? [] : doubtfulReleaseWarnings(releases, release)),
       ...damaged.map(({ error }) => error.message),
