@@ -23,14 +23,19 @@ async function blindAfter(...changes: Change[]) {
   const call = world.call.bind(world)
   world.call = (options) => {
     if (options.request.path !== streamStatusPath) return call(options)
-    const problems = [blindText(source) ?? [], cannotMatchText(monitor) ?? []].flat()
+    const found = [
+      { kind: 'source-blind', subject: source.name, text: blindText(source) },
+      { kind: 'monitor-cannot-match', subject: monitor.name, text: cannotMatchText(monitor) },
+    ] as const
+    const conditions = found.flatMap(({ text, ...condition }) => (text ? { ...condition, text } : []))
     const status: StreamStatus = {
       model: null,
       sources: [source],
       monitors: [monitor],
       transactionsScored: 1,
       anomalies: 0,
-      problems,
+      problems: conditions.map(({ text }) => text),
+      conditions,
     }
     return { status: 200, body: JSON.stringify(status) }
   }

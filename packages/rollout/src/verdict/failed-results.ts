@@ -7,7 +7,7 @@ export function failuresAmong<Result extends CheckResult>(results: readonly Resu
 }
 
 /** Lists the failures that mark a release as broken. Those of real clients do not, because outsiders can provoke them. */
-export function failedChecksAmong(results: readonly CheckResult[]): readonly FailedCheck[] {
+function failedChecksAmong(results: readonly CheckResult[]): readonly FailedCheck[] {
   return failuresAmong(results)
     .filter(({ fault }) => fault.kind !== 'client-errors')
     .map(({ name, failure, fault }) => ({ name, what: failure.detail, isInherited: false, component: fault.component }))
