@@ -320,6 +320,7 @@ export const checkScenarios: Partial<Record<UnverifiedKind, CheckScenario>> = {
       return () => world.records.delete('open-change')
     },
   },
+  'unfinished-version': reported(checkOf('unfinished-version', { subject: 'app', resource: 'sim/app' }), 'verify'),
   unobserved: {
     judgedBy: ['verify', 'release'],
     open: async (stack) =>

@@ -118,6 +118,7 @@ export const unverifiedKinds = [
   'stopped-replica',
   'unchecked-key',
   'unfinished-change',
+  'unfinished-version',
   'unknown',
   'unobserved',
   'unread-settings',

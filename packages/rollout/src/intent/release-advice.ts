@@ -23,7 +23,8 @@ import type { ReleaseEnd, ReleaseIntent, WantedRelease } from './release/release
 import { type AdvisedRelease, readOutcome } from './release/release-outcome.ts'
 import { skippedBuildAdvice } from './release/rollback-jobs.ts'
 import { rollBackWithData } from './roll-back-data.ts'
-import { rollbackScope } from './rollback-scope.ts'
+import { rollbackRepairs } from './rollback-repairs.ts'
+import { advisedScope } from './rollback-scope.ts'
 
 /** A release that has just ended, and the intents that its advice may name. */
 interface EndedRelease {
@@ -35,6 +36,8 @@ interface EndedRelease {
 
 /** Turns the advice for the end of a release into steps that can be rehearsed, the best first. */
 export async function releaseAdvice(context: ChangeContext, ended: EndedRelease): Promise<readonly ProposedStep[]> {
+  const ofRollback = rollbackRepairs(ended.ending.result.release, ended.verdict)
+  if (ofRollback.length > 0) return ofRollback
   const advised = await readOutcome(context, ended.ending, ended.verdict)
   if (advised === undefined) return []
   const repairs = await repairsOf(context, ended, advised)
@@ -57,7 +60,9 @@ function stepsOf(advice: Advice, ended: EndedRelease, advised: AdvisedRelease): 
   if (options.restored !== undefined && advice.kind !== 'correct') return []
   if (advice.kind === 'rollback') {
     if (working === undefined) return []
-    const flags = rollbackScope(advised.releases, working)?.only.flatMap((name) => ['--component', name]) ?? []
+    const only = advisedScope(advised.releases, working, ended.ending.result.release)
+    if (only?.length === 0) return []
+    const flags = only?.flatMap((name) => ['--component', name]) ?? []
     const command = commandOf('rollback', working.number, ...flags)
     return [repetition({ ...rollbackTo(working), command }, advice.purpose)]
   }

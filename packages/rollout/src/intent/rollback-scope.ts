@@ -1,4 +1,5 @@
-import { changedComponents, componentChange, componentNames } from '../records/component-state.ts'
+import { versionsOf } from '@windlass/target/resource'
+import { changedComponents, changesAnything, componentChange, componentNames } from '../records/component-state.ts'
 import { isUnfinished } from '../records/history.ts'
 import type { Release } from '../records/release.ts'
 
@@ -34,4 +35,22 @@ export function rollbackScope(releases: readonly Release[], destination: Release
   )
   const undoesVersion = only.some((name) => componentChange(destination, newest, name).hasOtherVersion)
   return others.length > 0 && undoesVersion ? { only, spared: others } : undefined
+}
+
+/**
+ * Lists the components that advice may return to `destination` after a release has failed, or `undefined` for the whole stack. After
+ * a rollback, these are only components that it has changed itself, so there may be none. Pure.
+ */
+export function advisedScope(
+  releases: readonly Release[],
+  destination: Release,
+  failed: Release,
+): readonly string[] | undefined {
+  if (failed.intent.kind !== 'rollback') return rollbackScope(releases, destination)?.only
+  const own = changedComponents(destination, failed)
+  const differing = componentNames(destination, failed).filter((name) =>
+    changesAnything(componentChange(destination, failed, name)),
+  )
+  if (differing.length > own.length) return own
+  return versionsOf(destination.rendered) === versionsOf(failed.rendered) ? [] : undefined
 }

@@ -6,6 +6,7 @@ import {
   serviceNames,
   type TypedCommand,
 } from '../../testing/simulated-pipelines.ts'
+import { overviewOf } from '../verdict/overview.ts'
 
 async function started(): Promise<SimulatedPipelines> {
   const stack = new SimulatedPipelines()
@@ -183,6 +184,27 @@ test('the rollback of a service undoes only its cancelled deploy, also after the
     await stack.type({ name: 'deploy', component: 'web' })
     await stack.type({ name: 'rollback', component: 'auth' })
     expect(serviceNames.map((name) => stack.applied(name).version)).toEqual([2, 2, 3])
+  }
+  expect(versions).toEqual(new Set([2, 3]))
+})
+
+test.for([3, -3])('the version of a cancelled deploy stays visible after web has tried version %i', async (version) => {
+  const versions = new Set<number>()
+  for await (const stack of afterKilledDeploy('auth')) {
+    const { target, clock } = stack.simulation
+    const shown = async () =>
+      (await overviewOf({ target, clock, signal: new AbortController().signal })).health.unverified ?? []
+    const what = expect.stringContaining('auth runs the version of the unfinished release 3')
+    const open = stack.applied('auth').version === 3 ? [{ what, command: 'windlass rollback --component auth' }] : []
+    versions.add(stack.applied('auth').version)
+    stack.edit('web', { version })
+    for (const component of ['web', 'api'] as const) {
+      await stack.type({ name: 'deploy', component })
+      expect(await shown()).toMatchObject(open)
+    }
+    await stack.type({ name: 'rollback', component: 'auth' })
+    expect(stack.applied('auth').version).toBe(2)
+    expect(await shown()).toEqual([])
   }
   expect(versions).toEqual(new Set([2, 3]))
 })

@@ -22,6 +22,7 @@ import { backupsOfMigrations, effectsOfLaterReleases } from './data/lasting-effe
 import { finishRelease } from './record-release.ts'
 import type { ReleaseEnd, ReleaseRun } from './release-context.ts'
 import { settleHolds } from './settle-holds.ts'
+import { unfinishedVersions } from './unfinished-versions.ts'
 import { untestedVersions } from './untested-versions.ts'
 
 /** Records the end of a release that no failure has stopped. */
@@ -68,7 +69,8 @@ async function completed(
   const removed = status === 'deployed' ? removals : []
   const repeated = removed.some((one) => mayBeNeeded(one, run.release)) ? await checks?.afterDeletions() : undefined
   const later = repeated?.results ?? []
-  const entry = await finishRelease(run, ended(remark, later), [...seen.unverified, ...unverifiedAmong(later)])
+  const opened = [...unverifiedAmong(later), ...(await unfinishedVersions(run))]
+  const entry = await finishRelease(run, ended(remark, later), [...seen.unverified, ...opened])
   // The adoption is completed last, because the release must be able to restore adopted objects until its success is
   // recorded.
   const incomplete = status === 'deployed' ? await completeAdoption(target, entry, lost) : undefined
@@ -81,7 +83,7 @@ async function completed(
     entry,
     stays: ofRollback ?? (hasFailed ? await backupsOfMigrations(run) : []),
     unverified: [
-      ...unverifiedAmong(later),
+      ...opened,
       ...untestedVersions(run.release, run.current, { stays: ofRollback ?? [], isAutomatic: false }),
     ],
     rechecked: { results: [...results, ...later], decided, testRequests: checks?.measurement() },

@@ -14,6 +14,7 @@ import type { ReleaseEnd, ReleaseRun } from './release-context.ts'
 import type { FailedRun, FailureEnd } from './roll-back.ts'
 import { jobsToRerun } from './rollback-jobs.ts'
 import { settleHolds } from './settle-holds.ts'
+import { unfinishedVersions } from './unfinished-versions.ts'
 import { untestedVersions } from './untested-versions.ts'
 
 const leftBy: Readonly<Record<Aftermath['kind'], Verdict['left']>> = {
@@ -77,6 +78,7 @@ export async function recordFailure(run: FailedRelease, end: FailureEnd): Promis
     aftermath.kind === 'rolled-back'
       ? [
           ...(aftermath.unverified ?? []),
+          ...(await unfinishedVersions(run)),
           ...untestedVersions(run.fallback?.release, release, { stays, isAutomatic: true }),
         ]
       : []

@@ -11,6 +11,7 @@ import { clientFailuresOf, failedChecksOf, isBroken } from '../../records/failed
 import { currentRelease, isHalfway, lastDeployed, lastWorking, readHistory } from '../../records/history.ts'
 import type { Release } from '../../records/release.ts'
 import { backupsFor, type SuitedBackup } from '../../records/release-backups.ts'
+import { hasFailed } from '../../records/rollback-destination.ts'
 import type { Verdict } from '../../records/verdict-schema.ts'
 import { withoutPort } from '../../routes/test-request.ts'
 import type { TargetAccess } from '../../store/target-context.ts'
@@ -53,7 +54,9 @@ export async function readOutcome(
   const tried = earlier.find(({ number }) => intent.kind === 'rollback' && number === intent.to)
   const usual = usualRelease(verdict) ?? release.number
   const hasServed = (one: Release) => !isHalfway(one, releases) && !one.details?.isFirstPart
-  const candidates = earlier.filter((one) => one !== tried && one.number <= usual && hasServed(one))
+  const candidates = earlier.filter(
+    (one) => one !== tried && one.number <= usual && hasServed(one) && !wasLeft(one, earlier),
+  )
   const working = currentRelease(earlier) && lastWorking(candidates)
   const before = tried ?? (state === 'kept' ? working : currentRelease(earlier))
   const backups = before ? await backupsFor(before.number, target.records, signal).catch(mayFail({ fallback: [] })) : []
@@ -93,6 +96,18 @@ export async function readOutcome(
     hasReturnedToBroken: tried === undefined && isBroken(lastDeployed(earlier)),
   }
   return { outcome, releases, working, before, backups }
+}
+
+/** Whether the user has rolled back from a release, and that has worked. */
+function wasLeft({ number }: Release, releases: readonly Release[]): boolean {
+  return releases.some(
+    (one) =>
+      one.intent.kind === 'rollback' &&
+      one.intent.to < number &&
+      number < one.number &&
+      one.status === 'deployed' &&
+      !hasFailed(one),
+  )
 }
 
 function stateOf({ state, aftermath }: ReleaseEnd, { outcome }: Verdict): ReleaseOutcome['state'] {

@@ -28,6 +28,7 @@ import {
   isJudgedAgain,
   isMeasuredAgain,
   isMigrationSettled,
+  isReplacedOrVerified,
   isRestored,
   isServedAgain,
   isStarted,
@@ -306,6 +307,14 @@ export const checkTable: Readonly<Record<UnverifiedKind, CheckRow>> = {
     next: '`windlass start`',
     isSettled: isStarted,
     isCheckableByHand: true,
+  },
+  'unfinished-version': {
+    lifetime: 'event',
+    subject: 'component',
+    meaning:
+      'A component runs the version of a cancelled or failed release, and later releases have changed only others',
+    next: '`windlass rollback --component NAME`, a new version, or `windlass verify`',
+    isSettled: isReplacedOrVerified,
   },
   unknown: {
     lifetime: 'event',

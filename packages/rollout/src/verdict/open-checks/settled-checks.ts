@@ -167,6 +167,12 @@ export function isDeployedAgain({ subject }: Unverified, { run }: CheckContext):
   )
 }
 
+/** Whether a release has applied the workload again, or `verify` has run its gates. */
+export function isReplacedOrVerified({ resource }: Unverified, { run }: CheckContext): boolean {
+  if (run?.stage !== 'release') return run?.stage === 'verification'
+  return run.operations.some((one) => one.kind === 'apply' && one.resource === resource)
+}
+
 /** Whether a component has got a check or been deployed again, or a store that it needs has just got the data of a backup. */
 export function endsDoubtAboutData(check: Unverified, now: CheckContext): boolean {
   const needs = now.release.rendered.resources.flatMap((one) => (one.component === check.subject ? one.needs : []))
