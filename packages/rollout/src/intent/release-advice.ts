@@ -36,7 +36,7 @@ interface EndedRelease {
 
 /** Turns the advice for the end of a release into steps that can be rehearsed, the best first. */
 export async function releaseAdvice(context: ChangeContext, ended: EndedRelease): Promise<readonly ProposedStep[]> {
-  const ofRollback = rollbackRepairs(ended.ending.result.release, ended.verdict)
+  const ofRollback = rollbackRepairs(ended.ending.result.release, ended.verdict, ended.intent.command)
   if (ofRollback.length > 0) return ofRollback
   const advised = await readOutcome(context, ended.ending, ended.verdict)
   if (advised === undefined) return []

@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest'
 import { SimulatedPipelines } from '../../testing/simulated-pipelines.ts'
+import type { Release } from '../records/release.ts'
 import { failed, nextStepLine, type Verdict } from '../records/verdict-schema.ts'
+import { commandOf } from '../store/command.ts'
 import { releaseIntent, returnTo } from './release-intent.ts'
+import { rollbackRepairs } from './rollback-repairs.ts'
 
 /** Returns the first advice that the last release would get with this verdict. */
 async function adviceAfter({ simulation }: SimulatedPipelines, verdict: Verdict): Promise<string | undefined> {
@@ -37,7 +40,7 @@ test.for([false, true])('a failed rollback of api advises no other version of we
 test('a rollback that leaves pods with the undone settings ends with their restart', async () => {
   const stale = { kind: 'unread-settings', what: 'stale', command: 'windlass restart api', isHarm: true } as const
   expect(await adviceAfter(await afterUndoneDeploy(), { ...failed, unverified: [stale] })).toBe(
-    'to give all pods the present settings: windlass restart api',
+    'to give all pods the present settings, run `windlass restart api`',
   )
 })
 
@@ -48,4 +51,25 @@ test('a failed rollback can be undone', async () => {
   await stack.type({ name: 'deploy' })
   await stack.type({ name: 'rollback' })
   expect(await adviceAfter(stack, failed)).toBe('to go back: windlass rollback 2')
+})
+
+test('if a route still fails after a Secret has gone back, the same rollback is advised with --keep-secrets', () => {
+  const release = {
+    status: 'deployed',
+    intent: { kind: 'rollback', to: 4 },
+    rendered: { resources: [], workloads: [] },
+    operations: [{ kind: 'apply', resource: 'v1/Secret/api', difference: [{ path: 'data.PASSWORD' }] }],
+  } as unknown as Release
+  const route = { kind: 'route', what: '/orders answers 500', command: 'windlass verify' } as const
+  const linesFor = (unverified: Verdict['unverified'], ...flags: string[]) =>
+    rollbackRepairs(
+      release,
+      { ...failed, outcome: 'not-verified', unverified },
+      commandOf('rollback', 4, ...flags),
+    ).map((step) => nextStepLine(step, String))
+  expect(linesFor([route], '--component', 'api')).toEqual([
+    'if the earlier values of Secret api are revoked, get the later ones back with `rollback 4 --component api --keep-secrets`',
+  ])
+  expect(linesFor([route], '--keep-secrets')).toEqual([])
+  expect(linesFor([])).toEqual([])
 })

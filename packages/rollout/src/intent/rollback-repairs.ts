@@ -1,12 +1,20 @@
+import { objectBody } from '@windlass/target/resource-body'
+import { objectName } from '@windlass/target/resource-id'
 import type { ProposedStep } from '../change/intent.ts'
+import { changesSecretKeys } from '../plan/release/reverted-secrets.ts'
 import type { Release } from '../records/release.ts'
 import type { Verdict } from '../records/verdict-schema.ts'
-import { commandOf } from '../store/command.ts'
+import { type Command, commandOf, commandText } from '../store/command.ts'
 
 /** Names the command that finishes the work of a completed rollback, if its verdict shows what is missing. Pure. */
-export function rollbackRepairs({ intent, status }: Release, verdict: Verdict): readonly ProposedStep[] {
+export function rollbackRepairs(
+  release: Release,
+  verdict: Verdict,
+  typed: Command | undefined,
+): readonly ProposedStep[] {
+  const { intent, status } = release
   if (intent.kind !== 'rollback' || status !== 'deployed') return []
-  return restartAdvice(verdict)
+  return [...secretAdvice(release, verdict, typed ?? commandOf('rollback', intent.to)), ...restartAdvice(verdict)]
 }
 
 /** Pods that have started with the undone settings keep them, whichever release the user goes to. */
@@ -14,5 +22,26 @@ function restartAdvice({ unverified }: Verdict): readonly ProposedStep[] {
   const stale = unverified.filter(({ kind, isHarm }) => isHarm && kind === 'unread-settings')
   const names = new Set(stale.map(({ command }) => command.split(' ').at(-1)))
   if (names.size === 0) return []
-  return [{ kind: 'command', purpose: 'give all pods the present settings', command: commandOf('restart', ...names) }]
+  const restart = commandText(commandOf('restart', ...names))
+  return [{ kind: 'person', task: `to give all pods the present settings, run \`windlass ${restart}\`` }]
+}
+
+/** A route that still fails may lack a password that the rollback has reverted. */
+function secretAdvice({ operations, rendered }: Release, verdict: Verdict, typed: Command): readonly ProposedStep[] {
+  const ids = operations.filter(changesSecretKeys).map(({ resource }) => resource)
+  const stillFails =
+    verdict.outcome === 'not-verified' &&
+    verdict.unverified.some(({ kind, awaitsCertificate }) => kind === 'route' && !awaitsCertificate)
+  const isSettled = typed.arguments.some((word) => word === '--keep-secrets' || word === '--restore')
+  if (ids.length === 0 || !stillFails || isSettled) return []
+  const names = ids.map(objectName).join(', ')
+  // Values in `stringData` are part of their release, and cannot be kept.
+  if (rendered.resources.some(({ id, body }) => ids.includes(id) && objectBody(body).stringData)) {
+    const task = `if the earlier values of ${names} are revoked, put the later ones into the earlier files`
+    return [{ kind: 'person', task, afterwards: commandOf('deploy') }]
+  }
+  const words = typed.arguments.filter((word) => word !== '--keep-secrets=false' && word !== '--emergency')
+  const keeping = commandText(commandOf('rollback', ...words, '--keep-secrets'))
+  const task = `if the earlier values of ${names} are revoked, get the later ones back with \`windlass ${keeping}\``
+  return [{ kind: 'person', task }]
 }

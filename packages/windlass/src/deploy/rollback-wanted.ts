@@ -13,6 +13,7 @@ import { refuseLaterFormats } from '@windlass/target/stored-record'
 import type { OpenedTarget } from '../target/opened-target.ts'
 import { withValuesOfOthers } from './edited-secrets.ts'
 import { withAdoptedSecretsKept } from './kept-secrets.ts'
+import { revertedSecrets, withReadersRestarted } from './later-secrets.ts'
 import { renderDescription } from './render-description.ts'
 
 interface ChoiceFlags {
@@ -81,8 +82,10 @@ export async function wantedByRollback(
   const secrets = storedValues && choice.keepsSecrets !== false ? { applied, storedValues, signal } : undefined
   const digests = new Map(choice.observation?.resources.map(({ id, digest }) => [id, digest]))
   const inUse = applied.filter(({ id, digest }) => digests.get(id) === digest)
+  const reverted = revertedSecrets(choice.releases, destination.number, wanted.only)
+  const kept = secrets && { ...secrets, applied: [...inUse, ...reverted.later] }
   const adopted = choice.keepsSecrets
-    ? await withAdoptedSecretsKept(wanted, secrets && { ...secrets, applied: inUse })
+    ? withReadersRestarted(await withAdoptedSecretsKept(wanted, kept), reverted)
     : undefined
   const edited = secrets && (await withValuesOfOthers({ ...wanted, ...adopted }, secrets))
   const skipped = choice.number === undefined ? skippedReleases(choice, destination) : []
