@@ -332,7 +332,9 @@ test('a rollback is refused for an edit that compose has applied, with advice th
   place.write('compose.yaml', JSON.stringify(edited))
   shop.compose('up', '--detach')
   await expect.poll(() => shop.windlass('status')).toContain('compose has replaced the containers of api')
-  expect(await shop.windlass('rollback')).toMatch(/^1 .*compose runs api-0 in its own container.*`windlass up`/s)
+  expect(await shop.windlass('rollback')).toMatch(
+    /^1 .*compose runs api-0 in its own container.*`windlass up --detach`/s,
+  )
   expect(await shop.windlass('rollback --component compose')).toMatch(/^1 .*compose runs api-0/s)
   place.write('compose.yaml', working)
   await place.done(['up', '--detach', '--yes', '--boot=false'])
@@ -360,7 +362,7 @@ test.for(['db', 'signer'])(
     moveTo('second')
     compose('up', '--detach')
     await expect.poll(() => windlass('status')).toMatch(/run by compose.*has replaced the containers.* up\b/s)
-    await expectRefusals(/^1 .*compose runs \S+ in its own container.*second at \/data.*`windlass up`/s)
+    await expectRefusals(/^1 .*compose runs \S+ in its own container.*second at \/data.*`windlass up --detach`/s)
     docker('stop', container)
     await expectRefusals(/^1 .*compose has last run.*second at \/data/s)
 
@@ -406,7 +408,7 @@ function movableService(place: Place, name: string) {
       place.write('compose.yaml', JSON.stringify({ services }))
     },
     rows: () => engine.docker('exec', `${engine.project}-${name}-1`, 'cat', '/data/rows'),
-    up: () => place.done(['up', '--detach', '--yes', '--boot=false']),
+    up: (...flags: readonly string[]) => place.done(['up', '--detach', '--yes', '--boot=false', ...flags]),
     [Symbol.dispose]: () => void engine.compose('down'),
   }
 }
@@ -429,8 +431,12 @@ test.for([
     const status = await shop.windlass('status')
     expect(status).toContain(`compose has replaced the containers of ${name}`)
     expect(status).not.toContain('windlass start')
-    expect(await shop.windlass(`start ${name}`)).toMatch(/^1 .*compose has last run.*second at \/data.*`windlass up`/s)
-    await shop.up()
+    expect(await shop.windlass(`start ${name}`)).toMatch(
+      /^1 .*compose has last run.*second at \/data.*`windlass up --detach`/s,
+    )
+    if (folder === 'first')
+      expect(await shop.windlass('deploy')).toMatch(/^1 .*would lose what it has written.*--force-conflicts/s)
+    await shop.up(...(folder === 'first' ? ['--force-conflicts'] : []))
     if (name === 'signer') await place.done(['start', name])
     expect(shop.rows()).toBe(folder)
   },
@@ -445,7 +451,9 @@ test('a move of data that no supervisor has seen keeps `start` from the earlier 
   await expect.poll(() => shop.windlass('status')).toContain('db-0 was stopped through Docker')
   shop.moveTo('second')
   for (const command of ['start', 'start db-0'])
-    expect(await shop.windlass(command)).toMatch(/^1 .*db-0 would start with \S+first at \/data.*`windlass up`/s)
+    expect(await shop.windlass(command)).toMatch(
+      /^1 .*db-0 would start with \S+first at \/data.*`windlass up --detach`/s,
+    )
   shop.moveTo('first')
   await place.done(['start', 'db'])
   expect(shop.rows()).toBe('first')
@@ -464,7 +472,7 @@ test.for([{ stop: true }, { before: ['true'] }])(
     shop.moveTo('second')
     shop.compose('up', '--detach')
     await expect.poll(() => shop.windlass('status')).toContain('run by compose')
-    expect(await shop.windlass('backup db')).toMatch(/^1 .*second at \/data.*`windlass up`/s)
+    expect(await shop.windlass('backup db')).toMatch(/^1 .*second at \/data.*`windlass up --detach`/s)
     await shop.up()
     await place.done(['backup', 'db'])
   },

@@ -95,7 +95,7 @@ function identify(
     return { name: namesake.name, kind: 'replica', remedy: stop(`windlass stop ${namesake.name}`) }
   if (namesake === undefined || labelOf(container, composeLabels.project) === undefined)
     return { name, kind: 'container', remedy: stop(`${runtime} stop ${name}`) }
-  const remedy = 'Compose has replaced this container. Run `windlass up`, and repeat the command.'
+  const remedy = 'Compose has replaced this container. Run `windlass up --detach`, and repeat the command.'
   return { name, kind: namesake.name === replica ? 'replacement' : 'container', remedy }
 }
 

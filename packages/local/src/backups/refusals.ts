@@ -55,7 +55,7 @@ export function refuseAbandonedData(home: Home, replicas: readonly DesiredReplic
     if (otherData === undefined) continue
     throw new CodedError(
       'LOCAL_BACKUP_FAILED',
-      `Compose has run ${replica.name} with ${otherData}, which no backup holds until you run \`windlass up\`.`,
+      `Compose has run ${replica.name} with ${otherData}, which no backup holds until you run \`windlass up --detach\`.`,
       { hint: 'Take the service back from compose with that command, and repeat the backup.' },
     )
   }

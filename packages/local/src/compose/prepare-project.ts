@@ -15,7 +15,7 @@ import type { HiddenValues } from '../state/hidden-values.ts'
 import { processSetOf } from '../state/render-desired.ts'
 import { readVolumeRecord } from './compose-volumes.ts'
 import { readMounted, refuseLostWrites } from './mounted-files.ts'
-import { forgetReplacement, haveSameMounts } from './replacement-record.ts'
+import { forgetReplacement, haveSameMounts, recordedReplacement } from './replacement-record.ts'
 import { findTakeover, refuseOtherFiles, type Takeover } from './takeover.ts'
 
 /** The containers of compose projects with their images and mounted files, by the names of their replicas. */
@@ -35,7 +35,7 @@ interface PrepareOptions {
   /** The paths of the files that were read. */
   readonly files: readonly string[]
   readonly isPlanned: boolean
-  /** Whether containers may lose what they have written to stored copies of mounted files, or to the volumes of a renamed project. */
+  /** Whether containers may lose what they have written to stored copies of mounted files, to the volumes of a renamed project, or under compose. */
   readonly dropsWrites: boolean
 }
 
@@ -59,7 +59,10 @@ export async function prepareProjects(options: PrepareOptions): Promise<Prepared
   if (files.length > 0) refuseOtherFiles(replaced, files)
   if (!options.dropsWrites) {
     const changing = described.filter(([name, container]) => !keptOf(name, container))
-    for (const [name, container] of changing) refuseRenamedProject(home, name, container)
+    for (const [name, container] of changing) {
+      refuseRenamedProject(home, name, container)
+      if (haveSameMounts(container, running.get(name)?.container?.compose)) refuseEarlierData(home, name)
+    }
     await refuseLostWrites(
       home,
       changing.map(([name]) => name),
@@ -227,5 +230,15 @@ function refuseRenamedProject(home: Home, replica: string, { project, service }:
   const message = `${service} has its volumes in the project ${former}, but the project is now called ${project}: it would start without its data.`
   throw new CodedError('LOCAL_TAKEOVER_REFUSED', message, {
     hint: `Nothing was changed. Set COMPOSE_PROJECT_NAME=${former} in .env. For new volumes, run \`windlass deploy --force-conflicts\`.`,
+  })
+}
+
+/** Refuses to return a replica to the data of its release after compose has run it on other data. */
+function refuseEarlierData(home: Home, replica: string): void {
+  const otherData = recordedReplacement(join(home.data, replica))?.otherData
+  if (otherData === undefined) return
+  const message = `Compose has last run ${replica} with ${otherData}, so it would lose what it has written there.`
+  throw new CodedError('LOCAL_TAKEOVER_REFUSED', message, {
+    hint: 'Nothing was changed. Give it that mount in the compose files. To return to the earlier data, run `windlass up --detach --force-conflicts`.',
   })
 }

@@ -13,7 +13,7 @@ const replacementFile = defineFile({
   onDamage: 'ignore',
   spare: 'if-damaged',
   loss: 'It is unknown whether compose has run this service on other data.',
-  remedy: 'Run `windlass up`, which takes over what the compose files describe.',
+  remedy: 'Run `windlass up --detach`, which takes over what the compose files describe.',
 })
 
 const recordOf = (directory: string) => join(directory, 'replacement.json')

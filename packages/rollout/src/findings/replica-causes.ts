@@ -82,7 +82,7 @@ export const replicaCauses = {
   'replaced-by-compose': row(
     { severity: 'degraded', notify: 'if-lasting', runbook: null, topic: 'separate' },
     'Someone ran `docker compose up`. Its containers may serve, but Windlass does not supervise them.',
-    run('Take them over again.', 'up'),
+    run('Take them over again.', 'up', '--detach'),
   ),
   'container-paused': row(
     { severity: 'degraded', notify: 'if-lasting', runbook: null },

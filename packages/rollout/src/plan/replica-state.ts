@@ -93,7 +93,7 @@ export function stoppedNotes(
     const name = commandNameOf({ id, component }, all)
     const start = `\`windlass start ${name}\``
     if (stopped?.some(({ replacement }) => replacement))
-      return `Compose has replaced the container of ${name}; \`windlass up\` takes it back.`
+      return `Compose has replaced the container of ${name}; \`windlass up --detach\` takes it back.`
     if (stopped) return `Stopped until ${start}: ${stopped.map((replica) => replica.name).join(', ')}.`
     return `${name} was scaled up during its stop. Run ${start}, or a later scale to zero counts as that stop.`
   })

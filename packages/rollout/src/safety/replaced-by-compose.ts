@@ -23,7 +23,7 @@ export const replacedByCompose: Rule<ChangeFacts> = {
     const mayStop = !isRollback && affected.every(({ replacement }) => replacement.otherData === undefined)
     const otherwise = mayStop ? 'Or stop that container first.' : 'To go back, undo your edits of them first.'
     return new CodedError('LOCAL_TAKEOVER_REFUSED', `Nothing was changed: ${reasons.join('; ')}.`, {
-      hint: `Run \`windlass up\`, which takes over what the compose files describe. ${otherwise}`,
+      hint: `Run \`windlass up --detach\`, which takes over what the compose files describe. ${otherwise}`,
     })
   },
 }

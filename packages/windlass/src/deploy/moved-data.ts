@@ -53,7 +53,7 @@ export async function refuseMovedData(
     .map(({ name }) => `${name} would start with ${moved.get(name)}, which the compose files no longer mount`)
   if (reasons.length === 0) return
   throw new CodedError('LOCAL_TAKEOVER_REFUSED', `Nothing was changed: ${reasons.join('; ')}.`, {
-    hint: 'Run `windlass up`, which takes over what the compose files describe. To go back, undo your edits of them first.',
+    hint: 'Run `windlass up --detach`, which takes over what the compose files describe. To go back, undo your edits of them first.',
   })
 }
 

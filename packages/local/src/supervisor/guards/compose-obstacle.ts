@@ -71,7 +71,7 @@ export async function endPredecessors(
 
 /** Gives the start up. If it stayed pending, it would happen when compose's container stops, and perhaps on earlier data. */
 function leaveToCompose(home: Home, { name, care }: DesiredReplica, { container }: Replacement): StartObstacle {
-  const detail = `compose has replaced it by ${container}; \`windlass up\` takes that over`
+  const detail = `compose has replaced it by ${container}; \`windlass up --detach\` takes that over`
   if (care.restart.policy !== 'always')
     return { finding: { state: 'failed', reason: 'Replaced', detail }, retryMs: Number.POSITIVE_INFINITY }
   if (!isStopped(home, name)) recordStop(home, name, 'engine')

@@ -40,6 +40,6 @@ export function outsideStopFindings(snapshot: ReleaseSnapshot): readonly Finding
     suspects: [],
   })
   // `up` also starts what compose has only stopped.
-  const remedy = [{ what: 'Take all containers over again.', command: commandOf('up') }]
+  const remedy = [{ what: 'Take all containers over again.', command: commandOf('up', '--detach') }]
   return [...ofStops.map((finding) => ({ ...finding, remedy })), replacement]
 }
