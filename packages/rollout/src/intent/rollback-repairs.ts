@@ -1,3 +1,4 @@
+import { listed } from '@windlass/interfaces/wording'
 import { objectBody } from '@windlass/target/resource-body'
 import { objectName } from '@windlass/target/resource-id'
 import type { ProposedStep } from '../change/intent.ts'
@@ -20,10 +21,9 @@ export function rollbackRepairs(
 /** Pods that have started with the undone settings keep them, whichever release the user goes to. */
 function restartAdvice({ unverified }: Verdict): readonly ProposedStep[] {
   const stale = unverified.filter(({ kind, isHarm }) => isHarm && kind === 'unread-settings')
-  const names = new Set(stale.map(({ command }) => command.split(' ').at(-1)))
-  if (names.size === 0) return []
-  const restart = commandText(commandOf('restart', ...names))
-  return [{ kind: 'person', task: `to give all pods the present settings, run \`windlass ${restart}\`` }]
+  const restarts = [...new Set(stale.map(({ command }) => `\`${command}\``))]
+  if (restarts.length === 0) return []
+  return [{ kind: 'person', task: `to give all pods the present settings, run ${listed(restarts)}` }]
 }
 
 /** A route that still fails may lack a password that the rollback has reverted. */

@@ -76,6 +76,8 @@ interface PlanPolicy {
    */
   readonly gates?: 'changed' | 'all' | 'none'
   readonly consents?: Consents
+  /** Whether a rollback gives Secrets their later values. */
+  readonly keepsSecrets?: boolean | undefined
   /** Besides the resources of these components, only those that differ from the previous release are changed or repaired. */
   readonly only?: readonly string[] | undefined
   /** Remove every workload before it is applied, without waiting for replicas that cannot terminate. */
@@ -128,6 +130,7 @@ export function planContext({ earlier: left = {}, policy, intent, ...options }: 
     consents: noConsents,
     recreate: false,
     appliesEdits: false,
+    keepsSecrets: false,
     only: undefined,
     owned: 'refuse',
     failedBefore: new Map(),

@@ -32,7 +32,7 @@ export function chartsWithSameValues({ components }: Stack, earlier: Stack | und
 }
 
 /** Warns, in a plan and before a release begins, of what it may lose for good. */
-export function lossWarnings(stack: Stack, warn: (text: string) => void): Precaution {
+export function lossWarnings(stack: Stack, warn: (text: string) => void, keepsSecrets = false): Precaution {
   return ({ plan, releases, current, rendered, observation, isDryRun, say }) => {
     const latest = latestRelease(releases)?.description
     const running = current?.rendered.resources ?? []
@@ -48,10 +48,11 @@ export function lossWarnings(stack: Stack, warn: (text: string) => void): Precau
         running.some(({ id }) => id === resource) && difference.some(({ path }) => path.startsWith('spec.template')),
     )
     const restartedIds = restarted.map(({ resource }) => resource)
+    const ofRollback = keepsSecrets ? [] : keepSecretsAdvice(plan)
     const warnings = [
       ...backupWarnings(stack).filter((text) => !known.includes(text)),
       ...(plan.intent.kind === 'rollback'
-        ? keepSecretsAdvice(plan)
+        ? ofRollback
         : replacedSecrets(stack, applied, running, chartsWithSameValues(stack, latest))),
       ...changedGenesisFiles({ rendered, observation }),
       ...unguardedVotes(running, rendered.resources),

@@ -57,7 +57,7 @@ export async function releaseOn(
   const cancel: Precaution = ({ isDryRun }) => (isDryRun ? undefined : cancelUpgrade(place))
   const backsUp = stack !== undefined && flags.backup !== false
   const precautions = [
-    ...(stack ? [lossWarnings(stack, (text) => sayWarningLines([text], context))] : []),
+    ...(stack ? [lossWarnings(stack, (text) => sayWarningLines([text], context), wanted.keepsSecrets)] : []),
     ...(backsUp ? [tryCopies, backupFirst] : []),
     ...(flags.cancelUpgrade ? [cancel] : []),
   ]

@@ -90,7 +90,7 @@ export async function wantedByRollback(
   const edited = secrets && (await withValuesOfOthers({ ...wanted, ...adopted }, secrets))
   const skipped = choice.number === undefined ? skippedReleases(choice, destination) : []
   const warnings = [...skipped, ...stayingNotes(state, destination.number, skipped), ...(edited?.warnings ?? [])]
-  return { ...wanted, ...adopted, ...edited, warnings }
+  return { ...wanted, ...adopted, ...edited, warnings, keepsSecrets: choice.keepsSecrets }
 }
 
 function isValid(stack: Stack): boolean {

@@ -77,6 +77,7 @@ function planOperations(gathered: GatheredFacts): Plan {
       consents: intent.kind === 'rollback' ? new Set([...consents, 'stalled-network']) : consents,
       recreate: options.recreate ?? false,
       appliesEdits: intent.kind === 'deploy',
+      keepsSecrets: wanted.keepsSecrets,
       only: gathered.only,
       owned: consents.has('conflicts') ? 'take' : 'refuse',
     },

@@ -183,6 +183,8 @@ export interface WantedRelease {
   /** The description in the stack file now, if the release is not made from all of that file. */
   readonly fileDescription?: Stack | undefined
   readonly details?: ReleaseDetails | undefined
+  /** Whether a rollback gives Secrets their later values, and not those of its destination. */
+  readonly keepsSecrets?: boolean | undefined
   readonly environment: string
   readonly intent: ReleasePurpose
   /** Warnings found before planning; they become part of the plan. */

@@ -87,7 +87,9 @@ export function planRelease(options: PlanReleaseOptions): Plan {
     halted: halted.size === 0 || context.consents.has('consensus-risk') ? undefined : halted,
     warnings: [
       ...context.warnings,
-      ...(revertsTo !== undefined ? revertedKeyWarnings(planned, revertsTo, context.differences) : []),
+      ...(revertsTo !== undefined && !context.keepsSecrets
+        ? revertedKeyWarnings(planned, revertsTo, context.differences)
+        : []),
     ],
     keptFields: observation.keptFields,
     obstacles: context.obstacles,
