@@ -96,7 +96,7 @@ export function actionIntent(wanted: WantedAction): ActionIntent {
         plan,
         situation: await readSituation(
           changeContext,
-          isEmpty ? facts : { ...facts, wanted: { rendered: plan.rendered, description: description } },
+          isEmpty ? facts : { ...facts, wanted: { rendered: plan.rendered, description } },
         ),
         ask: async (checked) => (isEmpty || !agrees || (await agrees(checked)) ? undefined : { state: 'declined' }),
         async record(held, checked) {

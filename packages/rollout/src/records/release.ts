@@ -34,8 +34,8 @@ export const releaseSchema = z.strictObject({
   failure: failureSchema.optional(),
   /** Tells people what happened and why, if the release did not end as wanted. `paragraphOf` adds the facts below. */
   paragraph: z.string().optional(),
-  /** Every release that has ended has one. Read it with `verdictOf`. */
-  verdict: verdictSchema.optional(),
+  /** Read it with `verdictOf`. An invalid one must not cost the release. */
+  verdict: verdictSchema.optional().catch(undefined).optional(),
   /** Read them with `failedChecksOf`. */
   failedChecks: z.array(failedCheckSchema).readonly().optional(),
   /** The previous version fails on the data that this release has migrated. */

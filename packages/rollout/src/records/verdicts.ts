@@ -13,7 +13,8 @@ export interface HistoryEntry extends Marked {
 
 /** Returns the verdict of an entry, which its failed checks overrule. One that is still running has none. */
 export function verdictOf(entry: HistoryEntry): Verdict | undefined {
-  return entry.verdict && withStandingFailure(entry.verdict, entry)
+  const verdict = entry.verdict ?? plainVerdict(entry.status)
+  return verdict && withStandingFailure(verdict, entry)
 }
 
 const verdictByStatus: Readonly<Record<Exclude<EntryStatus, 'running'>, Verdict>> = {

@@ -1,5 +1,6 @@
 import { digestOf } from '@windlass/target/canonical-json'
 import { expect, test } from 'vitest'
+import { stackOf } from '../../../testing/simulated-release.ts'
 import { simulate } from '../../../testing/simulation.ts'
 import { readActions } from '../action-history.ts'
 import { readHistory, writeRelease } from '../history.ts'
@@ -101,6 +102,16 @@ test('the records of a lost history with the same numbers count for nothing', as
 test('damage to the records beside a release costs only their details', async () => {
   const { release } = await converted({ status: 'rolled-back' }, { verdicts: 'torn', 'details-of-releases': [] })
   expect(release.verdict).toMatchObject({ outcome: 'failed', left: 'rolled-back' })
+})
+
+test('an invalid verdict in a release of this format costs only its details', async () => {
+  const { release } = await converted({ format: 12, description: undefined, status: 'rolled-back', verdict: 'torn' })
+  expect(verdictOf(release)).toMatchObject({ outcome: 'failed', left: 'rolled-back' })
+})
+
+test('a setting that only a later version knows makes a later format, and no damage', async () => {
+  const reading = converted({ format: 12, description: { ...stackOf({}), ofLaterVersion: true } })
+  await expect(reading).rejects.toMatchObject({ code: 'ROLLOUT_LATER_FORMAT' })
 })
 
 test('a release that was recovered from the running state is not verified', async () => {
