@@ -68,8 +68,10 @@ test('if a route still fails after a Secret has gone back, the same rollback is 
       commandOf('rollback', 4, ...flags),
     ).map((step) => nextStepLine(step, String))
   expect(linesFor([route], '--component', 'api')).toEqual([
-    'if the earlier values of Secret api are revoked, get the later ones back with `rollback 4 --component api --keep-secrets`',
+    'if the earlier values of Secret api are revoked, roll back with the later ones: `rollback 4 --component api --keep-secrets`',
   ])
   expect(linesFor([route], '--keep-secrets')).toEqual([])
   expect(linesFor([])).toEqual([])
+  const [ofUndone] = rollbackRepairs({ ...release, status: 'rolled-back' }, failed, commandOf('rollback', 4))
+  expect(ofUndone && nextStepLine(ofUndone, String)).toContain('`rollback 4 --keep-secrets`')
 })

@@ -7,15 +7,17 @@ import type { Release } from '../records/release.ts'
 import type { Verdict } from '../records/verdict-schema.ts'
 import { type Command, commandOf, commandText } from '../store/command.ts'
 
-/** Names the command that finishes the work of a completed rollback, if its verdict shows what is missing. Pure. */
+/** Names the command that finishes the work of a rollback that has completed or was undone, if its verdict shows what is missing. Pure. */
 export function rollbackRepairs(
   release: Release,
   verdict: Verdict,
   typed: Command | undefined,
 ): readonly ProposedStep[] {
   const { intent, status } = release
-  if (intent.kind !== 'rollback' || status !== 'deployed') return []
-  return [...secretAdvice(release, verdict, typed ?? commandOf('rollback', intent.to)), ...restartAdvice(verdict)]
+  if (intent.kind !== 'rollback') return []
+  const ofSecrets = secretAdvice(release, verdict, typed ?? commandOf('rollback', intent.to))
+  if (status === 'rolled-back') return ofSecrets
+  return status === 'deployed' ? [...ofSecrets, ...restartAdvice(verdict)] : []
 }
 
 /** Pods that have started with the undone settings keep them, whichever release the user goes to. */
@@ -26,14 +28,18 @@ function restartAdvice({ unverified }: Verdict): readonly ProposedStep[] {
   return [{ kind: 'person', task: `to give all pods the present settings, run ${listed(restarts)}` }]
 }
 
-/** A route that still fails may lack a password that the rollback has reverted. */
-function secretAdvice({ operations, rendered }: Release, verdict: Verdict, typed: Command): readonly ProposedStep[] {
+/** A version that has failed its test, or a route that still fails, may lack a password that the rollback has reverted. */
+function secretAdvice(
+  { status, operations, rendered }: Release,
+  verdict: Verdict,
+  typed: Command,
+): readonly ProposedStep[] {
   const ids = operations.filter(changesSecretKeys).map(({ resource }) => resource)
   const stillFails =
     verdict.outcome === 'not-verified' &&
     verdict.unverified.some(({ kind, awaitsCertificate }) => kind === 'route' && !awaitsCertificate)
   const isSettled = typed.arguments.some((word) => word === '--keep-secrets' || word === '--restore')
-  if (ids.length === 0 || !stillFails || isSettled) return []
+  if (ids.length === 0 || !(stillFails || status === 'rolled-back') || isSettled) return []
   const names = ids.map(objectName).join(', ')
   // Values in `stringData` are part of their release, and cannot be kept.
   if (rendered.resources.some(({ id, body }) => ids.includes(id) && objectBody(body).stringData)) {
@@ -42,6 +48,6 @@ function secretAdvice({ operations, rendered }: Release, verdict: Verdict, typed
   }
   const words = typed.arguments.filter((word) => word !== '--keep-secrets=false' && word !== '--emergency')
   const keeping = commandText(commandOf('rollback', ...words, '--keep-secrets'))
-  const task = `if the earlier values of ${names} are revoked, get the later ones back with \`windlass ${keeping}\``
+  const task = `if the earlier values of ${names} are revoked, roll back with the later ones: \`windlass ${keeping}\``
   return [{ kind: 'person', task }]
 }
