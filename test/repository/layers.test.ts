@@ -86,6 +86,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'plan',
     'decision',
     'store',
+    'records/conversions/earlier-stops.ts',
   ],
   'rollout/intent': ['.', 'release'],
   service: ['.'],

@@ -2,6 +2,7 @@ import { mayFail } from '@windlass/errors/may-fail'
 import { hasCondition } from '@windlass/target/condition'
 import { updateBaseline } from '../gates/baseline-record.ts'
 import { recordPasses } from '../records/breaking-migration.ts'
+import { withoutEarlierStops } from '../records/conversions/earlier-stops.ts'
 import type { Verdict } from '../records/verdict-schema.ts'
 import type { ChangeFacts } from '../safety/apply-rules.ts'
 import { stopOf } from '../safety/decode-stops.ts'
@@ -61,8 +62,7 @@ async function recordStopsBefore({ changeContext, situation }: ChangeFacts): Pro
   await updateStopRecord(changeContext, () =>
     stops.filter((stop) => stop.by === 'key-guard' || stopState(stop, observation) !== 'overridden'),
   )
-  const imported = { stoppedForKey: undefined, secondSigners: undefined, undeclaredSigners: undefined }
-  await updateBaseline(changeContext.target.records, changeContext.signal, () => imported)
+  await updateBaseline(changeContext.target.records, changeContext.signal, () => withoutEarlierStops)
 }
 
 /** Updates the stop record with the replicas that a plan has stopped or started. */

@@ -7,6 +7,7 @@ import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import { isJobWorkload } from '@windlass/target/resource'
 import type { Survey } from '@windlass/target/survey'
 import { stoppedNames } from '../gates/reported-keys.ts'
+import { stopsInBaseline } from '../records/conversions/earlier-stops.ts'
 import { expectedRelease, readUsableReleases } from '../records/history.ts'
 import type { Release, ReleaseStatus } from '../records/release.ts'
 import type { NextStep } from '../records/verdict-schema.ts'
@@ -91,7 +92,7 @@ export async function healthOf(options: Omit<SnapshotOptions, 'depth'>): Promise
   const notes = [...health.notes, ...(observation && holder === 'free' ? signerStopNotes(stops, observation) : [])]
   const suspects = [
     ...stops.flatMap(({ by, name }) => (by === 'key-guard' ? name : [])),
-    ...(snapshot.baseline?.stoppedForKey ?? []),
+    ...stopsInBaseline(snapshot.baseline).replicas,
   ]
   // The note for a stopped replica suggests `start`, so add a warning if starting it is risky.
   for (const name of stoppedNames(snapshot.observation))

@@ -2,6 +2,7 @@ import { nodeBaselineSchema } from '@windlass/facts/node-baseline'
 import type { RecordStore } from '@windlass/target/record-store'
 import { defineRecord } from '@windlass/target/stored-record'
 import { z } from 'zod'
+import { earlierStopFields } from '../records/conversions/earlier-stops.ts'
 
 /** The state of nodes and disks when the last release passed. */
 export const baselineSchema = z.object({
@@ -10,10 +11,7 @@ export const baselineSchema = z.object({
   firstAtMs: z.number().optional(),
   /** The keys are the names of the replicas. */
   nodes: z.record(z.string(), nodeBaselineSchema).default({}),
-  /** Version 0.3.0 stored stops in these three lists. They are read only to import them into the `stops` record. */
-  stoppedForKey: z.array(z.string()).optional(),
-  secondSigners: z.array(z.string()).optional(),
-  undeclaredSigners: z.array(z.string()).optional(),
+  ...earlierStopFields,
   /** The replicas that started without a conclusive check for a second signer, each with the reason. */
   uncheckedKeys: z.array(z.object({ replica: z.string(), what: z.string(), atMs: z.number().optional() })).optional(),
   /** The URLs of routes that have responded before. If one stops responding, that counts as a hang. */

@@ -1,6 +1,7 @@
 import type { Holder } from '@windlass/target/claim'
 import type { ObservedReplica } from '@windlass/target/observation'
 import { readBaseline } from '../gates/baseline-record.ts'
+import { stopsInBaseline } from '../records/conversions/earlier-stops.ts'
 import { isSameReplica, type ReplicaStop, stopReasons, stopState } from '../store/stop-record.ts'
 import type { TargetContext } from '../store/target-context.ts'
 import { mayHaveVoted, type Situation } from './situation.ts'
@@ -9,8 +10,8 @@ import { hasReplica, mayHoldKey } from './unnamed-starts.ts'
 type StopFacts = Pick<Situation, 'observation' | 'present' | 'absent' | 'wanted' | 'signers'>
 
 /**
- * Lists every stop: the recorded ones, and those that only a mark shows. A supervisor cannot write the record, and earlier
- * versions kept their stops in the records `baseline` and `signers`.
+ * Lists every stop: the recorded ones, and those that only a mark shows. A supervisor cannot write the record, and the
+ * records `baseline` and `signers` may know of stops that it lacks.
  */
 export async function decodeStops(
   context: TargetContext,
@@ -22,7 +23,7 @@ export async function decodeStops(
   const marked = observation.resources.flatMap(({ id, stopped = [] }) =>
     stopped.map((replica) => stopOf(context, facts, { ...replica, resource: id, by: authorOfMark(replica) })),
   )
-  const all = [...lasting, ...(await earlierStops(context, lasting, facts)), ...marked]
+  const all = [...lasting, ...(await unrecordedStops(context, lasting, facts)), ...marked]
   return all
     .filter((stop) => all.find((first) => isSameReplica(first, stop)) === stop)
     .map((stop) => {
@@ -63,31 +64,30 @@ function authorOfMark({ isStoppedOutside, readiness: { condition } }: ObservedRe
   return condition.kind === 'stopped' ? condition.by : 'user'
 }
 
-/** Imports the stops of 0.3.0. After `down`, that version knew only the holder, so all its replicas count as stopped. */
-async function earlierStops(
+/** Lists the stops that only other records show. After `down`, they know only the holder, so all its replicas count as stopped. */
+async function unrecordedStops(
   context: TargetContext,
   recorded: readonly ReplicaStop[],
   facts: StopFacts,
 ): Promise<readonly ReplicaStop[]> {
   const { observation, present, absent, wanted, signers } = facts
-  const baseline = await readBaseline(context.target.records, context.signal)
-  const { stoppedForKey = [], secondSigners = [], undeclaredSigners = [] } = baseline
+  const listed = stopsInBaseline(await readBaseline(context.target.records, context.signal))
   const ofPresent = observation.resources.flatMap(({ id, replicas, stopped = [] }) =>
     [...replicas, ...stopped]
-      .filter(({ name }) => stoppedForKey.includes(name))
+      .filter(({ name }) => listed.replicas.includes(name))
       .map((replica) => stopOf(context, facts, { ...replica, resource: id, by: 'key-guard' })),
   )
   const wasStopped = ({ id }: Holder) => {
     const signer = signers.findLast((one) => one.id === id)
     const isSigner = signer?.wasStopped && !signer.isRetired && mayHaveVoted(signer)
-    return isSigner || [...secondSigners, ...undeclaredSigners].includes(id)
+    return isSigner || listed.holders.has(id)
   }
   const holders = [...new Map([...signers, ...wanted, ...absent].map((one) => [one.id, one])).values()]
   const ofRemoved = holders
     .filter(({ resource }) => ![...present, ...recorded].some((one) => one.resource === resource))
     .filter(wasStopped)
     .flatMap(({ id, resource, name }) => {
-      const by = secondSigners.includes(id) ? 'key-guard' : 'user'
+      const by = listed.holders.get(id) ?? 'user'
       const stop = { resource, holder: id, by, reason: stopReasons[by], survivesDown: true } as const
       const length = replicaCountOf(holders, resource)
       return Array.from({ length }, (_, ordinal) => ({ ...stop, ordinal, name: `${name}-${ordinal}` }))
