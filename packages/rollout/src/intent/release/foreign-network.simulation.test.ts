@@ -2,6 +2,8 @@ import { describe, expect, test } from 'vitest'
 import { SimulatedValidators, type Version } from '../../../testing/simulated-validators.ts'
 import { change } from '../../change/change.ts'
 import { healthOf } from '../../findings/health.ts'
+import { paragraphOf } from '../../records/paragraph-of.ts'
+import type { Release } from '../../records/release.ts'
 import type { RolloutEvent } from '../../run/rollout-event.ts'
 import { startIntent, stopIntent } from '../replica-intents.ts'
 import { removeRelease } from './remove-release.ts'
@@ -11,7 +13,7 @@ const old = { image: 'old' }
 const { signal } = new AbortController()
 const ended = (state: string, paragraph: RegExp) => ({
   state,
-  release: { paragraph: expect.stringMatching(paragraph) },
+  release: expect.toSatisfy((release: Release) => paragraph.test(paragraphOf(release) ?? ''), `to match ${paragraph}`),
 })
 
 async function running(versions: Readonly<Record<string, Version>> = { node: old }) {
@@ -148,7 +150,7 @@ describe('during a first sync', () => {
     ['rolled-back', { ...syncing, behaviour: 'crash' }],
   ] as const)('a release that is %s names the sync once as not verified', async (state, node) => {
     const result = await (await running({ node: syncing })).deploy({ node })
-    const paragraph = 'release' in result ? result.release.paragraph : undefined
+    const paragraph = 'release' in result ? paragraphOf(result.release) : undefined
     expect(result.state).toBe(state)
     expect(paragraph?.match(/^not verified: node-0 syncs/gm)).toHaveLength(1)
     expect(paragraph).not.toContain('and verified')

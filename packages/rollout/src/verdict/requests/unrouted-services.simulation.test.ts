@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises'
+import { omitEmpty } from '@windlass/interfaces/omit-empty'
 import { loadStack } from '@windlass/stack/load-stack'
 import { describe, expect, test } from 'vitest'
 import { type Call, simulatedPlatform } from '../../../testing/simulated-platform.ts'
@@ -21,7 +22,7 @@ describe('Lucid', async () => {
   // No program calls another one here, and no check helps.
   const programs = Object.entries(loaded.stack.components).filter(([, { kind }]) => kind !== 'watcher')
   const components = Object.fromEntries(
-    programs.map(([name, one]) => [name, { ...one, checks: undefined, backup: undefined }]),
+    programs.map(([name, one]) => [name, omitEmpty({ ...one, checks: undefined, backup: undefined })]),
   )
   const services = programs.flatMap(([name, one]) => (one.kind === 'service' && one.healthPath ? name : []))
 
