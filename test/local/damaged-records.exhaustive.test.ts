@@ -141,7 +141,7 @@ test('`stop` ends a replica whose desired state is damaged and has no spare, and
   await using place = await Place.make()
   const { api } = await startStack(place)
   rmSync(join(place.home, 'secrets/spares'), { recursive: true })
-  for (const file of ['desired/processes%2Fapi.json', 'records/baseline.json', 'records/release-000003.json'])
+  for (const file of ['desired/processes%2Fapi.json', 'records/open-change.json', 'records/release-000003.json'])
     place.write(`home/${file}`, '{"torn')
   await place.done(['stop', 'api'])
   expect(await api()).toBe('down')
@@ -150,7 +150,7 @@ test('`stop` ends a replica whose desired state is damaged and has no spare, and
   expect([await api(), place.read('runs')]).toEqual([`two ${address}`, '.'])
   const copies = globSync(join(place.home, 'secrets/damaged/*')).map((path) => readFileSync(path, 'utf8'))
   expect(copies).toEqual(['{"torn', '{"torn'])
-  expect((await place.done(['status'])).stdout).toContain('records/baseline.json was replaced')
+  expect((await place.done(['status'])).stdout).toContain('records/open-change.json was replaced')
 })
 
 test('`stop` and `up` work although the only release and its configuration are damaged', async () => {
