@@ -11,7 +11,7 @@ import { directKeyOf, works } from '../routes/route-history.ts'
 import { type Command, commandOf } from '../store/command.ts'
 import { type Finding, findingFor } from './finding.ts'
 
-/* A test pod goes on migrating data after its command was killed, and nobody is left to apply its Deployment. */
+/* If a deploy is killed, its test pod keeps migrating data, but its Deployment is never applied. */
 
 /** A running version that fails beside the test pod of an unfinished release. */
 export interface OutdatedVersion {

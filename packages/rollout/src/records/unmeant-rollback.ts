@@ -17,7 +17,7 @@ export function keptEditWarnings(choice: RollbackChoice, destination: Release): 
     .flatMap((release) => editText(release, choice) ?? [])
 }
 
-/** Whoever types `rollback` after a scaling or a new secret means that, and not the return of a version that was withdrawn. */
+/** After a scaling or a new secret, a user expects `rollback` to undo that change, not to restore a withdrawn version. */
 function revivalError(choice: RollbackChoice, destination: Release): CodedError | undefined {
   const undone = choice.releases.findLast(
     (one) => one.number > destination.number && one.status === 'deployed' && one.intent.kind === 'rollback',

@@ -74,8 +74,8 @@ function releaseData(result: DeployResult): object {
   if (result.state === 'planned') return {}
   const { number, status, intent, runbook, evidence, failure, createdAtMs, finishedAtMs } = result.release
   const { remarks, verdict } = result
-  const told = remarks?.length ? [...remarks, ...verdict.stays.map(({ what }) => what)].join('\n') : undefined
-  const paragraph = paragraphOf(told ? { number, status, paragraph: told } : result.release, verdict)
+  const summary = remarks?.length ? [...remarks, ...verdict.stays.map(({ what }) => what)].join('\n') : undefined
+  const paragraph = paragraphOf(summary ? { number, status, paragraph: summary } : result.release, verdict)
   return { release: { number, status, intent, paragraph, runbook, evidence, failure, createdAtMs, finishedAtMs } }
 }
 

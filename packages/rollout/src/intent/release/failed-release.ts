@@ -89,11 +89,11 @@ export async function recordFailure(run: FailedRelease, end: FailureEnd): Promis
     input,
     aftermath,
   })
-  const told = [summary, ...settled, ...skippedJobRemarks(end, stays)]
-  const paragraph = [...told, ...stays.map(({ what }) => what)].join('\n')
+  const explanations = [summary, ...settled, ...skippedJobRemarks(end, stays)]
+  const paragraph = [...explanations, ...stays.map(({ what }) => what)].join('\n')
   const ended = { ...end.release, ...breakingMarkOf(run.facts.own), status: end.status, paragraph }
   const entry = await finishRelease(run, ended, unverified)
-  const remarks = [...told, ...migrationRemarks(entry)]
+  const remarks = [...explanations, ...migrationRemarks(entry)]
   const rollback = { destination: release, current: run.current }
   const mayRetry = plan.intent.kind === 'rollback' && aftermath.kind !== 'migrating' && !run.signal.aborted
   const reruns = mayRetry ? await jobsToRerun(run, rollback, { ...run, failure }) : []
