@@ -56,6 +56,17 @@ export async function warnOfBlindWatcher(held: ChangeContext, releases: readonly
   held.emit({ type: 'watcher-blind', reason, atMs: held.clock.nowMs() })
 }
 
+/** Writes the running release without running a plan, and does for its watcher what a change does. The caller holds the lock. */
+export async function inSightOfWatcher(
+  held: ChangeContext,
+  release: Release,
+  write: () => Promise<void>,
+): Promise<void> {
+  await restartOutdatedWatcher(held, [release])
+  await write()
+  await warnOfBlindWatcher(held, [release])
+}
+
 export function outdatedWatcher(name: string, hint: string): CodedError {
   const message = `${name} runs an earlier version of Windlass, which could not read a new release, and it cannot be replaced.`
   return new CodedError('ROLLOUT_WATCHER_OUTDATED', message, { hint: `No release was made. ${hint}` })

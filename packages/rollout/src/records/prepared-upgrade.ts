@@ -61,9 +61,15 @@ export function partOf({ resources, workloads }: Rendered, components: readonly 
   }
 }
 
+/** Digests some components. The facts that follow from a body are left out, because an upgrade of Windlass adds them to stored releases. */
+export function digestOfPart(rendered: Rendered, components: readonly string[]): string {
+  const { resources, workloads } = partOf(rendered, components)
+  return digestOf({ resources: resources.map(({ backupMethod: _, passesSignal: __, ...rest }) => rest), workloads })
+}
+
 /** Whether a release has the upgraded components as they were when the upgrade was prepared. */
 export function fitsRelease({ settings, replaces }: PreparedUpgrade, rendered: Rendered): boolean {
-  return digestOf(partOf(rendered, Object.keys(settings))) === replaces
+  return digestOfPart(rendered, Object.keys(settings)) === replaces
 }
 
 /** Whether one of these releases is the upgrade. A release is recorded only once its chain has halted. */

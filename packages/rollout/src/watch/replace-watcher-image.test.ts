@@ -1,4 +1,5 @@
 import { isRecord } from '@windlass/interfaces/json-text'
+import { digestOf } from '@windlass/target/canonical-json'
 import { describe, expect, test } from 'vitest'
 import { extendTarget } from '../../testing/extend-target.ts'
 import { goodBody, simulatedResource } from '../../testing/simulated-body.ts'
@@ -6,9 +7,16 @@ import { stackOf, workload } from '../../testing/simulated-release.ts'
 import { simulate } from '../../testing/simulation.ts'
 import { healthOf } from '../findings/health.ts'
 import { returnTo } from '../intent/release-intent.ts'
+import { readPreparedUpgrade } from '../records/prepared-upgrade.ts'
 import { releaseFormat } from '../records/release.ts'
 import type { RolloutEvent } from '../run/rollout-event.ts'
+import { performUpgrade } from '../tasks/perform-upgrade.ts'
+import type { Watching } from '../tasks/watcher-task.ts'
 import { replaceWatcherImage } from './replace-watcher-image.ts'
+
+const snapshotJob = {
+  spec: { jobTemplate: { spec: { template: { spec: { containers: [{ command: ['take-snapshots'] }] } } } } },
+}
 
 /** A cluster with two releases and the watcher `old`. Only the image `new` states a format. */
 async function withOldWatcher() {
@@ -68,6 +76,49 @@ describe('a watcher of an earlier version in a cluster', () => {
     expect(await rollBack()).toMatchObject({ state: 'deployed' })
     expect(events.filter(({ type }) => type === 'watcher-blind')).toHaveLength(1)
     const reasons = [{ reason: expect.stringContaining('watcher is blind') }]
+    expect(await rollBack()).toMatchObject({ state: 'unchanged' })
+    expect(events.filter(({ type }) => type === 'watcher-blind')).toHaveLength(2)
     expect(await healthOf(context)).toMatchObject({ state: 'degraded', reasons })
   })
+})
+
+test('an upgrade that 0.7.0 has prepared is performed by the watcher that replaces its own', async () => {
+  const { target, clock, deploy, releases, context, image, world } = await withOldWatcher()
+  const stored = { records: target.records, signal: context.signal }
+  const chainWith = (version: number) => {
+    const node = simulatedResource({ id: 'sim/node', body: { ...goodBody, replicas: 1, version } })
+    const backup = simulatedResource({ id: 'batch/v1/CronJob/node-backup', body: { ...goodBody, ...snapshotJob } })
+    return { resources: [node, { ...backup, component: 'node' }], workloads: [workload(node, 1)] }
+  }
+  const { rendered, description } = (await releases()).at(-1) ?? expect.fail()
+  const chain = chainWith(1)
+  const resources = [...rendered.resources, ...chain.resources]
+  await deploy({ resources, workloads: [...rendered.workloads, ...chain.workloads] }, { description })
+  // That version stored a release without its format, and no facts beside a body.
+  const { format: _, ...release } = (await target.records.read({ ...stored, name: 'release-000003' })) as {
+    format: number
+  }
+  await target.records.write({ ...stored, name: 'release-000003', value: release })
+  const value = {
+    version: 1,
+    height: 9,
+    wasPlanned: false,
+    backsUp: false,
+    by: 'windlass deploy --at-halt',
+    settings: { node: { height: 9 } },
+    rendered: chainWith(2),
+    replaces: digestOf(chain),
+  }
+  await target.records.write({ ...stored, name: 'prepared-upgrade', value })
+
+  await replaceWatcherImage(context, 'watcher', 'new')
+  const titles: string[] = []
+  const watch = { announce: ({ title }: { title: string }) => titles.push(title) }
+  const watching = { target, clock, watch, config: { name: 'watcher' }, logger: { info() {} } } as unknown as Watching
+  await performUpgrade(watching, (await readPreparedUpgrade(stored)) ?? expect.fail(), context.signal)
+
+  expect(titles.at(-1)).toBe('The upgrade at height 9 is done.')
+  const node = world.observe().resources.find(({ id }) => id === 'sim/node')
+  expect([node?.replicas[0]?.digest, await image()]).toEqual([chainWith(2).resources[0]?.digest, 'new'])
+  expect(await readPreparedUpgrade(stored)).toBeUndefined()
 })

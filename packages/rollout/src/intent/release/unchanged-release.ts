@@ -2,6 +2,7 @@ import { mayFail } from '@windlass/errors/may-fail'
 import type { Changed } from '../../change/change.ts'
 import type { HeldChangeContext } from '../../change/change-context.ts'
 import { nextSteps } from '../../change/conclude.ts'
+import { warnOfBlindWatcher } from '../../change/outdated-watcher.ts'
 import { warnUnstored } from '../../change/warn-unstored.ts'
 import { recordBaseline } from '../../findings/baseline.ts'
 import { askRoutes } from '../../findings/route-results.ts'
@@ -45,6 +46,7 @@ export async function unchangedRelease(
       : running
   if (release !== running) await writeRelease({ ...locked, release })
   await storeChecks(now, release, open).catch(mayFail({ signal }))
+  await warnOfBlindWatcher(now, [release])
 
   const seen = withUnverifiedChecks(verified, open)
   const isRetry =

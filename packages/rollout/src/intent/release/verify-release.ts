@@ -10,7 +10,7 @@ import type { ChangeContext, Hold } from '../../change/change-context.ts'
 import { lookCloser } from '../../change/checked-advice.ts'
 import { holdLocks } from '../../change/hold-locks.ts'
 import type { Intent } from '../../change/intent.ts'
-import { restartOutdatedWatcher, warnOfBlindWatcher } from '../../change/outdated-watcher.ts'
+import { inSightOfWatcher } from '../../change/outdated-watcher.ts'
 import { onlyGates } from '../../plan/clearance.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { planRelease } from '../../plan/release/plan-release.ts'
@@ -149,13 +149,6 @@ function standingFailure(
   )
   const detail = `release ${broken.number} has failed and was not rolled back: ${broken.failure.detail}`
   return differs ? { ...broken.failure, detail, hint: '`windlass status` names the next step.' } : undefined
-}
-
-/** Writes the running release, which a watcher of an earlier version could not read afterwards. The caller holds the lock. */
-async function inSightOfWatcher(context: ChangeContext, release: Release, write: () => Promise<void>): Promise<void> {
-  await restartOutdatedWatcher(context, [release])
-  await write()
-  await warnOfBlindWatcher(context, [release])
 }
 
 /** Stores what is still not verified, unless another release runs by now. */

@@ -19,6 +19,7 @@ import {
   type Upgrades,
 } from '@windlass/rollout/preparable-upgrade'
 import {
+  digestOfPart,
   fitsRelease,
   hasBegun,
   type PreparedUpgrade,
@@ -35,7 +36,6 @@ import { withUnverifiedChecks } from '@windlass/rollout/verdict-schema'
 import { lockedError, withLock } from '@windlass/rollout/with-lock'
 import type { Stack } from '@windlass/stack/stack'
 import { knownStack } from '@windlass/stack/stored-stack'
-import { digestOf } from '@windlass/target/canonical-json'
 import { usageError } from '../../command.ts'
 import { stackFileHere } from '../../load/stack-file.ts'
 import { delayReporter, procedureOf } from '../../operate/procedure.ts'
@@ -257,7 +257,7 @@ async function prepareUpgrade(options: DeployOptions, base: Release, upgrades: U
         by: procedure.holder,
         settings: upgrades,
         rendered,
-        replaces: digestOf(partOf(base.rendered, names)),
+        replaces: digestOfPart(base.rendered, names),
       },
     )
   }
