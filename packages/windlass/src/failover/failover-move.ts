@@ -2,9 +2,11 @@ import { parseResourceId } from '@windlass/cluster/live-object'
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { isActiveOnly } from '@windlass/render/kubernetes/failover'
 import type { ConsentFlags } from '@windlass/rollout/consent'
+import { expectedRelease, readIntactReleases } from '@windlass/rollout/history'
 import { type ClusterChangeContext, type Move, moveData } from '@windlass/rollout/move-data'
 import { isBelievedActive, type Roles, rolesOfFailover } from '@windlass/rollout/roles'
 import { type CommandContext, usageError } from '../command.ts'
+import { outdatedWorkloads } from '../conversions/outdated-workloads.ts'
 import { procedureOf } from '../operate/procedure.ts'
 import type { StepReporter } from '../reporters/rollout/step-reporter.ts'
 import type { Cluster, Clusters } from './clusters.ts'
@@ -56,6 +58,8 @@ export async function decideFailover(
   const roles = rolesOfFailover(clusters.roles, { to, lost, marked, nowMs: Date.now() })
   const { active, moving } = roles
   const isMoved = moving !== undefined && active !== to
+  const isNew = isMoved && clusters.roles.moving?.to !== to
+  if (isNew && lost.length === 0) await refuseOutdatedWorkloads(clusters, signal)
   const former = isMoved && !moving.isLost ? clusters.answering.find(({ name }) => name === active) : undefined
   const last = former && (await formOfActive(former, signal))
   return {
@@ -64,12 +68,24 @@ export async function decideFailover(
     last,
     roles,
     isMoved,
-    isNew: isMoved && clusters.roles.moving?.to !== to,
+    isNew,
     lost,
     atMs,
     acceptDoubleSigning,
     abandonMigration,
     acceptMissedProposal,
+  }
+}
+
+/** Outdated pods may lose data at a cold start, or start in a standby. After the loss of a cluster, there is no time to renew them. */
+async function refuseOutdatedWorkloads({ answering }: Clusters, signal: AbortSignal): Promise<void> {
+  for (const { name, target } of answering) {
+    const release = expectedRelease(await readIntactReleases({ records: target.records, signal }))
+    const outdated = release ? outdatedWorkloads(release).join(', ') : ''
+    if (outdated)
+      throw new CodedError('ROLLOUT_OUTDATED_WORKLOAD', `In ${name}, ${outdated} runs an outdated Windlass.`, {
+        hint: `Nothing was changed. First run \`windlass deploy --update-images\` for ${name}. A failover with --lost does not need that.`,
+      })
   }
 }
 

@@ -1,10 +1,8 @@
 import type { CheckResult } from '@windlass/cluster/check-result'
-import { CodedError } from '@windlass/errors/coded-error'
 import { durationText } from '@windlass/interfaces/duration-text'
 import type { AnyOperation } from '@windlass/rollout/action-operation'
 import type { Hold } from '@windlass/rollout/change-context'
 import { consentsOf, flagsOf } from '@windlass/rollout/consent'
-import { expectedRelease, readIntactReleases } from '@windlass/rollout/history'
 import { checkKeys, holdClusters } from '@windlass/rollout/move-data'
 import { planFence, planMarks, planProof } from '@windlass/rollout/plan-failover'
 import { planRelease } from '@windlass/rollout/plan-release'
@@ -13,7 +11,6 @@ import { verified, withUnverifiedChecks } from '@windlass/rollout/verdict-schema
 import { copiesOf, moves } from '@windlass/stack/failover'
 import type { Stack } from '@windlass/stack/stack'
 import { type CommandContext, type CommandResult, done, exitCode, usageError } from '../../command.ts'
-import { outdatedWorkloads } from '../../conversions/outdated-workloads.ts'
 import { deployResult } from '../../deploy/deploy-result.ts'
 import { deployStack } from '../../deploy/deploy-stack.ts'
 import { type Cluster, type Clusters, openStandbys, silentCluster, withActive } from '../../failover/clusters.ts'
@@ -64,7 +61,6 @@ export async function failover(options: FailoverFlags, context: CommandContext):
   const next = await activeForm(destinationOf(clusters, options), signal)
   sayTarget(next.target, context, 'failover', `to ${next.name}`)
   const decided = await decideFailover({ clusters, next, choice: options }, { say: reporter.step, signal })
-  if (decided.isNew && decided.lost.length === 0) await refuseOutdatedWorkloads(clusters, signal)
   if (decided.isMoved || decided.lost.length > 0) await reviewRisks(decided, run)
   if (options.dryRun) {
     const plans = await planFailover(decided, signal)
@@ -82,18 +78,6 @@ export async function failover(options: FailoverFlags, context: CommandContext):
     const chains = await compareChains(clusters.answering, signal)
     return resultOf(decided, { releases, restored, chains, tookMs })
   })
-}
-
-/** Outdated pods may lose data at a cold start, or start in a standby. After the loss of a cluster, there is no time to renew them. */
-async function refuseOutdatedWorkloads({ answering }: Clusters, signal: AbortSignal): Promise<void> {
-  for (const { name, target } of answering) {
-    const release = expectedRelease(await readIntactReleases({ records: target.records, signal }))
-    const outdated = release ? outdatedWorkloads(release).join(', ') : ''
-    if (outdated)
-      throw new CodedError('ROLLOUT_OUTDATED_WORKLOAD', `In ${name}, ${outdated} runs an outdated Windlass.`, {
-        hint: `Nothing was changed. First run \`windlass deploy --update-images\` for ${name}. A failover with --lost does not need that.`,
-      })
-  }
 }
 
 /** Warns of what the failover cannot prevent, and refuses a risk to a key before any check or question. */
