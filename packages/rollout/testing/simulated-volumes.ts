@@ -19,7 +19,7 @@ export function simulatedVolumes(world: SimulatedWorld, step: Step, drillLock: L
     nowMs: () => clock.nowMs(),
     backedUp: backedUpOf,
     withData: backedUpOf,
-    preparation: () => ({ before: [], after: [] }),
+    preparation: () => [],
     changedAccess: () => [],
     tryAccess: ({ signal }) => step('tryAccess', signal, () => void storage.destination.reach()),
     listBackups: ({ component, from, signal }) =>

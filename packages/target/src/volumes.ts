@@ -236,11 +236,8 @@ export interface VolumeOperations<Restored> {
   backedUp(rendered: Rendered): readonly BackedUpComponent[]
   /** The components whose replicas have data that can be exchanged, with or without backups. Pure. */
   withData(rendered: Rendered): readonly BackedUpComponent[]
-  /** Returns what must be applied before volumes are filled or backed up, and what again afterwards. Pure. */
-  preparation(
-    rendered: Rendered,
-    isApplied: boolean,
-  ): { readonly before: readonly Resource[]; readonly after: readonly Resource[] }
+  /** Returns what must be applied before volumes are filled or backed up while no release runs. Pure. */
+  preparation(rendered: Rendered): readonly Resource[]
   /** The components whose copies `next` opens with other secrets than `running`. Pure. */
   changedAccess(running: Rendered, next: Rendered): readonly string[]
 

@@ -5,7 +5,7 @@ import type { Rendered, Resource } from '@windlass/target/resource'
 import type { BackedUpComponent, VolumeRequest } from '@windlass/target/volumes'
 import type { IStatefulSet } from 'kubernetes-models/apps/v1'
 import type { ICronJob } from 'kubernetes-models/batch/v1'
-import type { IPersistentVolumeClaim, IPodTemplate, IPodTemplateSpec, IResourceQuota } from 'kubernetes-models/v1'
+import type { IPersistentVolumeClaim, IPodTemplate, IPodTemplateSpec } from 'kubernetes-models/v1'
 import { parseResourceId } from '../api/live/live-object.ts'
 import { secretsOfPods } from '../pods/referenced.ts'
 
@@ -160,27 +160,10 @@ export function accessOf({ resources }: Rendered): ReadonlyMap<string, string> {
   )
 }
 
-/**
- * Without a release, copies are read from its namespace, and a later deploy keeps these objects. The quota of earlier
- * versions of Windlass left no room for a restored volume, so it is lifted meanwhile.
- */
-export function preparationOf(
-  rendered: Rendered,
-  isApplied: boolean,
-): { readonly before: readonly Resource[]; readonly after: readonly Resource[] } {
-  const { resources } = rendered
-  if (!isApplied) {
-    const basics = resources.filter(({ id }) =>
-      /\/(Namespace|StorageClass|PersistentVolume|PriorityClass|NetworkPolicy)\//.test(id),
-    )
-    return {
-      before: [...new Set([...basics, ...backedUpOf(rendered).flatMap(({ companions }) => companions)])],
-      after: [],
-    }
-  }
-  const quota = resources.find(({ id }) => id.startsWith('v1/ResourceQuota/'))
-  const body = quota?.body as IResourceQuota | undefined
-  const { 'requests.storage': limit, persistentvolumeclaims: _, ...hard } = body?.spec?.hard ?? {}
-  if (quota === undefined || limit === undefined) return { before: [], after: [] }
-  return { before: [{ ...quota, body: { ...body, spec: { hard } } }], after: [quota] }
+/** Without a release, copies are read from its namespace. A later deploy keeps these objects. */
+export function preparationOf(rendered: Rendered): readonly Resource[] {
+  const basics = rendered.resources.filter(({ id }) =>
+    /\/(Namespace|StorageClass|PersistentVolume|PriorityClass|NetworkPolicy)\//.test(id),
+  )
+  return [...new Set([...basics, ...backedUpOf(rendered).flatMap(({ companions }) => companions)])]
 }

@@ -7,7 +7,6 @@ import { cleanUpMs } from '../api/live/collection.ts'
 import { untilObject } from '../api/live/informer.ts'
 import { type Live, parseResourceId } from '../api/live/live-object.ts'
 import type { NamespaceScope } from '../api/ownership.ts'
-import { preparationOf } from './backed-up.ts'
 
 const requests = { cpu: '10m', memory: '32Mi' }
 const limits = { cpu: '1', memory: '512Mi' }
@@ -39,7 +38,6 @@ export async function makeRoomForTransfer(
     'limits.memory': limits.memory,
     pods: '1',
   }
-  // A limit on storage is dropped, because it leaves no room for a second volume.
   const hard = Object.fromEntries(
     Object.entries(ofPod).map(([key, amount]) => {
       const present = quantityOf(String(body.spec?.hard?.[key] ?? 0))
@@ -53,8 +51,7 @@ export async function makeRoomForTransfer(
   await untilObject({ connection: scope.connection, path, name: parseResourceId(quota.id).name, is, signal })
   return {
     async [Symbol.asyncDispose]() {
-      const lifted = preparationOf(rendered, true).before[0]
-      await apply({ resource: lifted ?? quota, replicas: 'all', signal: AbortSignal.timeout(cleanUpMs) })
+      await apply({ resource: quota, replicas: 'all', signal: AbortSignal.timeout(cleanUpMs) })
     },
   }
 }

@@ -59,7 +59,7 @@ export function localVolumes(context: BackupContext, drillLock: LeaseLock, targe
       }),
     }),
 
-    preparation: () => ({ before: [], after: [] }),
+    preparation: () => [],
 
     changedAccess(running, next) {
       const before = new Map(

@@ -7,7 +7,7 @@ test('without a release, what backups need is applied only under the lock', asyn
   const { target, clock, world } = simulate()
   const { signal } = new AbortController()
   const release = { ...signingStack([{ name: 'node', key: 'one', volume: 'data' }]), isApplied: false }
-  Object.assign(target.volumes, { preparation: () => ({ before: release.rendered.resources, after: [] }) })
+  Object.assign(target.volumes, { preparation: () => release.rendered.resources })
   const prepare = () =>
     prepareBackups({ target, clock, signal, emit() {}, holder: 'a test' }, release, (id) => id.includes('Secret'))
   await target.lock.acquire({ holder: 'a deploy', ttlMs: 30_000, signal })

@@ -60,7 +60,7 @@ export async function prepareBackups(
   { rendered, isApplied }: BackedUpRelease,
   isChosen = (_id: string) => true,
 ): Promise<void> {
-  const needed = isApplied ? [] : volumesOf(changeContext.target).preparation(rendered, false).before
+  const needed = isApplied ? [] : volumesOf(changeContext.target).preparation(rendered)
   if (needed.length === 0) return
   const plan = ({ releases }: ActionFacts) => {
     // A deploy may have come in between.

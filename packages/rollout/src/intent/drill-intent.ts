@@ -26,12 +26,12 @@ interface DrillRequest extends Pick<WantedAction, 'finding' | 'unverifiedChecks'
 /** Makes the intent that restores backups where they reach nothing, and proves them there. */
 export function drillIntent(volumes: Volumes, request: DrillRequest): ReturnType<typeof actionIntent> {
   const { release, name, drills, from, finding, unverifiedChecks = async () => [] } = request
-  const preparation = volumes.preparation(release.rendered, release.isApplied)
+  const preparation = release.isApplied ? [] : volumes.preparation(release.rendered)
   return actionIntent({
     ...headingOf('drill', name),
     release: release.number,
-    // Only a drill that must lift the quota of the release changes any of its objects.
-    lock: preparation.before.length === 0 ? volumes.drillLock : undefined,
+    // Only a drill that must prepare the namespace applies objects of the release.
+    lock: preparation.length === 0 ? volumes.drillLock : undefined,
     plan: () => withPreparation(planDrills(release.rendered, drills, from), preparation),
     finding,
     unverifiedChecks,

@@ -85,17 +85,13 @@ export function operationOnVolumes<Kind extends AnyOperation['kind']>(
   return { id: `${kind}:${id}`, kind, ...operationOn({ id, component, phase }, []) }
 }
 
-/** A plan between the resources that must be applied before it and after it. Pure. */
-export function withPreparation(
-  plan: RunnablePlan,
-  { before, after }: { readonly before: readonly Resource[]; readonly after: readonly Resource[] },
-): RunnablePlan {
+/** A plan after the resources that must be applied before it. Pure. */
+export function withPreparation(plan: RunnablePlan, before: readonly Resource[]): RunnablePlan {
   if (plan.operations.length === 0) return plan
   const first = inSequence(applyOperations('prepare', before))
   const prepared = first.slice(-1).map(({ id }) => id)
   const main = plan.operations.map((operation) => ({ ...operation, after: [...prepared, ...operation.after] }))
-  const last = applyOperations('finish', after).map((operation) => ({ ...operation, after: main.map(({ id }) => id) }))
-  return { ...plan, operations: [...first, ...main, ...last] }
+  return { ...plan, operations: [...first, ...main] }
 }
 
 /** Plans to apply resources as they are given. `step` begins the ids of the operations. */

@@ -201,7 +201,7 @@ export async function planRestores(
   const open = restores.filter(({ restore }) => mode === 'undo' || restore.state !== 'restored')
   const options = { ...request, rendered, observation: facts.observation, restores: open, isBeside: mode === 'beside' }
   const planned = mode === 'undo' ? planUndo(options) : planRestore(options)
-  const prepared = { ...withPreparation(planned, volumesOf(target).preparation(rendered, isApplied)), warnings }
+  const prepared = { ...withPreparation(planned, isApplied ? [] : volumesOf(target).preparation(rendered)), warnings }
   if (mode === 'beside') return { plan: prepared, restores }
   const plan = await withClients(prepared, {
     ...stored,

@@ -23,7 +23,7 @@ import { type ActionFacts, type ActionResult, actionIntent, type WantedAction } 
 import { appliedRendered } from './applied-rendered.ts'
 import { findNode } from './find-node.ts'
 import { keptFilesOf } from './kept-files.ts'
-import { planUndo, withPreparation } from './plan-restore.ts'
+import { planUndo } from './plan-restore.ts'
 import { cannotResync, type DataNode, planResync, stateOf } from './plan-resync.ts'
 import type { FilesOf } from './release/release-context.ts'
 import { undoNeedsClient } from './resync-client.ts'
@@ -123,7 +123,7 @@ function planningOf(context: ChangeContext, request: ResyncRequest, facts: Actio
 }
 
 async function planRebuild(planning: Planning): Promise<RunnablePlan> {
-  const { context, rendered, observation, from, upload } = planning
+  const { observation, from, upload } = planning
   const node = findNode(planning, planning.node)
   const { backedUp } = node
   const last = await lastRestore(planning, node)
@@ -137,14 +137,13 @@ async function planRebuild(planning: Planning): Promise<RunnablePlan> {
   const stoppedDonor = donor && isStoppedForCopy && stateOf(observation, donor) === 'ready' ? donor : undefined
   const resync = { backedUp, restore, keeps: { ...keeps, own: restore.files?.own ?? keeps.own } }
   const plan = planResync({ ...planning, resync, node, stoppedDonor })
-  const preparation = volumesOf(context.target).preparation(rendered, true)
   const fetching = {
     url: typeof from === 'object' ? from.url : undefined,
     upload,
     expectsVote: keeps.needsVote && stateOf(observation, node) === 'ready',
     optionalDirectories: planning.filesOf(backedUp.component)?.optionalDirectories,
   }
-  return { ...withPreparation(plan, preparation), fetching }
+  return { ...plan, fetching }
 }
 
 /** Returns an unfinished resync with the user's new choices, unless its source must be fetched again. */
