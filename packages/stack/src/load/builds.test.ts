@@ -54,14 +54,16 @@ test('nothing is built for a component that names its image', async () => {
   expect(await stackOf({ web: { ...web, image }, node: { kind: 'chain' } }, settings)).not.toHaveProperty('builds')
 })
 
-test('backups get a built image, except in a file that earlier versions could deploy', async () => {
+test('backups get a built image wherever there is a registry', async () => {
   const db = { ...web, storage: { size: '1Gi' }, backup: { method: 'snapshot' } }
   const imageIn = async (settings: object) => {
     const { components } = await stackOf({ db }, { tier: 'test', ...settings }, { ci: { registry: 'localhost:5001' } })
     return valueAt(components, ['db', 'backup', 'image'])
   }
   expect(await imageIn({ registry: 'localhost:5002' })).toBe('localhost:5002/windlass-kubectl:unbuilt')
-  expect(await imageIn({})).toBe('alpine/k8s:1.34.2')
+  expect(await imageIn({})).toBe('localhost:5001/windlass-kubectl:unbuilt')
+  const { components } = await stackOf({ db: { ...db, build: undefined, image: 'db:1' } }, { tier: 'test' })
+  expect(valueAt(components, ['db', 'backup', 'image'])).toBe('alpine/k8s:1.34.2')
   expect(await imageIn({ registry: 'localhost:5002', images: { 'alpine/*': 'example.org/*' } })).toBe(
     'example.org/k8s:1.34.2',
   )

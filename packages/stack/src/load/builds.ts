@@ -14,11 +14,6 @@ export function writtenRegistry(description: unknown, { environment, cluster = '
   return holders.map((path) => valueAt(description, [...path, 'registry'])).find((one) => one !== undefined)
 }
 
-/** Whether the place itself names a registry. With only that of `ci`, backups keep their default image. */
-export function namesRegistry(description: unknown, place: EnvironmentChoice): boolean {
-  return writtenRegistry({ environments: valueAt(description, ['environments']) }, place) !== undefined
-}
-
 /** A stack for a cluster, with the repositories and the sources of the images that a deploy builds. */
 export function withBuilds(
   stack: Stack,

@@ -21,7 +21,7 @@ import { inFileOrder, isError, type Problem } from '../problem.ts'
 import { adoptedImageHint, imageRepository, imagesOf } from '../references.ts'
 import { schemaFindings } from '../schema-findings.ts'
 import { type Stack, updateOrderSchema } from '../stack.ts'
-import { namesRegistry, withBuilds, writtenRegistry } from './builds.ts'
+import { withBuilds, writtenRegistry } from './builds.ts'
 import { withClusterDefaults } from './cluster-defaults.ts'
 import { clusterFindings, inCluster, nodesElsewhere } from './clusters.ts'
 import { environmentComponents } from './environment-components.ts'
@@ -250,7 +250,6 @@ function assemble(source: Source, placeName: string, options: LoadOptions) {
     images: settings?.images ?? {},
     mayLackDigest: (image) => built.has(imageRepository(image)),
     hasRegistry: writtenRegistry(source.value, place) !== undefined,
-    buildsBackupImage: target !== 'local' && namesRegistry(source.value, place),
     components: target === 'local' ? keyed.components : withClusterDefaults(keyed.components, { elsewhere, isNull }),
     isToDeploy: () => !options.isOperated,
     directory: dirname(options.path),

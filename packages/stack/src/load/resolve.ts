@@ -32,8 +32,6 @@ interface UnresolvedSystem extends Omit<System, 'elsewhere' | 'names' | 'disable
   readonly elsewhere?: Elsewhere | undefined
   /** Replacements of images, by reference or prefix. */
   readonly images: Readonly<Record<string, string>>
-  /** Whether backups without an image get one that a deploy builds. */
-  readonly buildsBackupImage?: boolean
   readonly components: Readonly<Record<string, unknown>>
   /** Disabled components that an earlier resolution has already removed. */
   readonly omitted?: readonly string[]
@@ -61,7 +59,8 @@ export function resolveComponents(unresolved: UnresolvedSystem): Resolution {
       findings.push(kindFinding(path, written, kind))
       continue
     }
-    const value = withDefaults(kind, unresolved.buildsBackupImage ? withBackupImage(written, images) : written, target)
+    const buildsBackupImage = target !== 'local' && unresolved.hasRegistry
+    const value = withDefaults(kind, buildsBackupImage ? withBackupImage(written, images) : written, target)
     findings.push(...schemaFindings(componentSchemas[kind], value, path).map((one) => explainImage(one, value, target)))
     const draft = replaceImages(draftOf(kind, value), images)
     if (draft.enabled === false) disabled.add(name)

@@ -61,7 +61,7 @@ export const copiesSchema = z
   })
   .meta({ id: 'copies', description: 'Encrypted copies outside the cluster, made by restic' })
 
-/** Of a third party, so only for environments without `registry`, which earlier files depend on. */
+/** Of a third party, so only for environments without a registry. */
 export const defaultBackupImage = 'alpine/k8s:1.34.2'
 
 const copying = {
