@@ -126,7 +126,7 @@ async function recordAction(
   // This command holds the lock, so any other action that is still `running` under the same lock was killed.
   const wasKilled = (other: Action) => other.status === 'running' && other.hasOwnLock === hasOwnLock
   for (const killed of (await readActions(locked)).filter(wasKilled))
-    await writeAction(locked, { ...killed, status: 'interrupted', verdict: plainVerdict('interrupted') })
+    await writeAction(locked, { ...killed, status: 'interrupted' })
   const started: Action = {
     version: 2,
     number: await nextActionNumber(locked),

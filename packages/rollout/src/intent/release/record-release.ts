@@ -38,7 +38,6 @@ export async function startRelease(
       status: 'interrupted',
       finishedAtMs: atMs,
       paragraph: `The command of release ${killed.number} (${killed.by}) was killed; the next release took over.`,
-      verdict: plainVerdict('interrupted'),
     }
     await writeRelease({ ...locked, release })
     emit({ type: 'release-taken-over', release: killed.number, atMs })

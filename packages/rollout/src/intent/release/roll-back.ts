@@ -246,7 +246,6 @@ async function writeMixed(run: ReleaseRun, back: Release, { intent, operations }
     createdAtMs: atMs,
     finishedAtMs: atMs,
     operations: [...operations],
-    verdict: plainVerdict('deployed'),
   }
   await writeRelease({ ...locked, release: mixed })
 }
