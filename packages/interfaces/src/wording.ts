@@ -17,7 +17,8 @@ export function counted(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`
 }
 
-/** `96 MiB`, `1.5 GiB` */
+/** `512 bytes`, `12 KiB`, `96 MiB`, `1.5 GiB` */
 export function sizeText(bytes: number): string {
+  if (bytes < 2 ** 20) return bytes < 2 ** 10 ? counted(bytes, 'byte') : `${Math.round(bytes / 2 ** 10)} KiB`
   return bytes < 2 ** 30 ? `${Math.round(bytes / 2 ** 20)} MiB` : `${(bytes / 2 ** 30).toFixed(1)} GiB`
 }

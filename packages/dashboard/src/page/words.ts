@@ -3,21 +3,11 @@ import { firstListed, listed } from '@windlass/interfaces/wording'
 
 const secondMs = 1_000
 const minuteMs = 60 * secondMs
-const hourMs = 60 * minuteMs
-const dayMs = 24 * hourMs
 
 /** `0.4 s`, `12 s`, `3 min 12 s`, `5 h 3 min`, `2 d 4 h` */
 export function durationText(ms: number): string {
   if (ms < 10 * secondMs) return `${(Math.floor(ms / 100) / 10).toFixed(1)} s`
   return ms < minuteMs ? `${Math.floor(ms / secondMs)} s` : exactDurationText(ms)
-}
-
-/** In one unit: `12 s`, `5 min`, `3 h`, `2 d` */
-export function ageText(ms: number): string {
-  if (ms < minuteMs) return `${Math.floor(Math.max(0, ms) / secondMs)} s`
-  if (ms < hourMs) return `${Math.floor(ms / minuteMs)} min`
-  if (ms < dayMs) return `${Math.floor(ms / hourMs)} h`
-  return `${Math.floor(ms / dayMs)} d`
 }
 
 /** The time of day in the reader's time zone: `18:04:05` */

@@ -1,8 +1,9 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { homedir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { dirname, join, relative } from 'node:path'
 import ignore, { type Ignore } from 'ignore'
 import { entriesOf, fileAt, ifReadable, upFrom } from '../files/file-facts.ts'
+import { ignoreFiles, ignorePatterns } from '../images/ignore-patterns.ts'
 import { isDataByName, isSkippedDirectory, isSkippedName } from './file-kinds.ts'
 
 /** The patterns of one ignore file, and the directory that they are relative to. */
@@ -22,24 +23,25 @@ export interface Found {
  * directories nor links, and skips what it may not read. With `writes` it lists ignored logs and databases too.
  */
 export function* walkDirectory(root: string, purpose: 'program' | 'image' | 'writes' = 'program'): Generator<Found> {
+  const ofImage = purpose === 'image' ? imageIgnores(root) : undefined
   function* walk(directory: string, inherited: readonly IgnoreRules[]): Generator<Found> {
     const entries = entriesOf(directory)
     const names = new Set(entries.map(({ name }) => name))
     if (directory !== root && isSkippedDirectory(names)) return
     yield { kind: 'directory', path: directory }
-    const hasRules = purpose !== 'image' && names.has('.gitignore')
+    const hasRules = !ofImage && names.has('.gitignore')
     const rules = hasRules ? [...inherited, ...rulesIn(join(directory, '.gitignore'))] : inherited
     for (const entry of entries) {
       const path = `${directory}/${entry.name}`
       const isListed = purpose === 'writes' && entry.isFile() && isDataByName(path)
-      if (isSkippedName(entry.name) || (!isListed && isIgnored(rules, entry.isDirectory() ? `${path}/` : path)))
-        continue
+      const tested = entry.isDirectory() ? `${path}/` : path
+      if (isSkippedName(entry.name) || (!isListed && (ofImage?.(tested) ?? isIgnored(rules, tested)))) continue
       if (entry.isDirectory()) yield* walk(path, rules)
       else if (entry.isFile()) yield { kind: 'file', path }
       else if (entry.isSymbolicLink()) yield { kind: fileAt(path) ? 'file' : 'link', path }
     }
   }
-  yield* walk(root, purpose !== 'image' ? rulesAbove(root) : imageRules(root))
+  yield* walk(root, ofImage ? [] : rulesAbove(root))
 }
 
 /** The last file with a matching pattern decides. */
@@ -74,13 +76,11 @@ function rulesIn(file: string, base = dirname(file)): readonly IgnoreRules[] {
   return text === undefined ? [] : [{ base, patterns: patternsOf(text) }]
 }
 
-/** Unlike those of Git, these patterns always begin at the top. */
-function imageRules(base: string): readonly IgnoreRules[] {
-  const [text = ''] = ['.containerignore', '.dockerignore'].flatMap(
-    (name) => ifReadable(() => readFileSync(join(base, name), 'utf8')) ?? [],
-  )
-  const lines = text.split('\n').map((line) => line.trim().replace(/^(!?)(?:\.?\/)?(?=[^#])/, '$1/'))
-  return [{ base, patterns: patternsOf(lines.join('\n')) }]
+/** Returns whether the image of a context lacks a path, and all that is below it. */
+function imageIgnores(root: string): (path: string) => boolean {
+  const [text = ''] = ignoreFiles.flatMap((name) => ifReadable(() => readFileSync(join(root, name), 'utf8')) ?? [])
+  const { ignores, reachesInto } = ignorePatterns(text.split('\n'))
+  return (path) => ignores(relative(root, path)) && !(path.endsWith('/') && reachesInto(relative(root, path)))
 }
 
 function patternsOf(text: string): Ignore {

@@ -14,11 +14,12 @@ import {
   statSync,
   symlinkSync,
 } from 'node:fs'
-import { join, posix, relative, resolve } from 'node:path'
+import { join, relative, resolve } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { CodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
 import { readFileIfPresent } from '../files/atomic-file.ts'
+import { type IgnorePatterns, ignoreFiles, ignorePatterns } from './ignore-patterns.ts'
 
 interface Entry {
   /** Relative to the root. */
@@ -34,8 +35,6 @@ export interface BuildContext {
   /** The hash covers names, contents, and who may read and execute. It is the same in every checkout that others may read. */
   readonly hash: string
 }
-
-const ignoreFiles = ['.containerignore', '.dockerignore']
 
 /**
  * Reads the sources of a user's image. `secrets`, `.windlass`, `.env*` and the credentials that Google's login writes into the
@@ -166,44 +165,4 @@ export async function copyContext({ root, entries }: BuildContext, to: string, s
       chmodSync(copy, mode | 0o700)
     }
   }
-}
-
-/** The patterns of a `.dockerignore`. Paths are relative to the context, with `/`. */
-interface IgnorePatterns {
-  ignores(path: string): boolean
-  /** Whether an exception may bring back something below an ignored directory. */
-  reachesInto(directory: string): boolean
-}
-
-/**
- * Unlike those of Git, these patterns begin at the top, and an exception works below an ignored directory. The last one that
- * matches a path or one of its directories decides.
- *
- * Source: Docker's manual, "Build context", ".dockerignore files".
- */
-function ignorePatterns(lines: readonly string[]): IgnorePatterns {
-  const rules = lines
-    .filter((line) => !line.startsWith('#') && line.trim() !== '')
-    .map((line) => {
-      const isException = line.trim().startsWith('!')
-      const pattern = posix.normalize(line.trim().replace(/^!\s*/, '')).replaceAll(/^\/|\/$/g, '')
-      return { isException, start: pattern.split(/[*?[\\]/, 1)[0] ?? '', expression: expressionOf(pattern) }
-    })
-  return {
-    ignores: (path) => rules.findLast(({ expression }) => expression.test(path))?.isException === false,
-    reachesInto: (directory) =>
-      rules.some(
-        ({ isException, start }) => isException && (start.startsWith(`${directory}/`) || directory.startsWith(start)),
-      ),
-  }
-}
-
-const wildcards: Readonly<Record<string, string>> = { '**/': '(.*/)?', '**': '.*', '*': '[^/]*', '?': '[^/]' }
-
-function expressionOf(pattern: string): RegExp {
-  const source = pattern.replaceAll(/\*\*\/?|\[[^\]]+\]|\\?./gs, (part) => {
-    if (part.startsWith('[') && part.length > 1) return part
-    return wildcards[part] ?? part.slice(-1).replace(/[\\^$.*+?()[\]{}|]/, '\\$&')
-  })
-  return new RegExp(`^${source}(/|$)`, 's')
 }

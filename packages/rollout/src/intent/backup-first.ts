@@ -1,5 +1,6 @@
 import { CodedError, isCodedError } from '@windlass/errors/coded-error'
 import { describeError } from '@windlass/errors/describe-error'
+import { roughDurationText } from '@windlass/interfaces/duration-text'
 import type { Volumes } from '@windlass/target/target'
 import type { BackedUpComponent, VolumeRequest } from '@windlass/target/volumes'
 import { strategyOf } from '../plan/plan-strategy.ts'
@@ -145,8 +146,7 @@ async function lastBackupNote(
             ?.atMs
         : await volumes.lastScheduledBackupMs?.(component, signal)
     if (atMs === undefined) return `It has no backup yet. ${advice}`
-    const minutes = Math.max(0, Math.round((volumes.nowMs() - atMs) / 60_000))
-    return `Its last backup is ${minutes < 120 ? `${minutes} min` : `${Math.round(minutes / 60)} h`} old. ${advice}`
+    return `Its last backup is ${roughDurationText(volumes.nowMs() - atMs)} old. ${advice}`
   } catch {
     request.signal.throwIfAborted()
     return `The age of its last backup cannot be read. ${advice}`

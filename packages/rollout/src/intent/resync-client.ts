@@ -1,6 +1,7 @@
-import { type DataResult, sizeText } from '@windlass/data/data-task'
+import type { DataResult } from '@windlass/data/data-task'
 import { CodedError } from '@windlass/errors/coded-error'
 import { ledgerDirectory, reportedHeadFile } from '@windlass/interfaces/block-removal'
+import { sizeText } from '@windlass/interfaces/wording'
 import type { Stack } from '@windlass/stack/stack'
 import { componentsIn } from '@windlass/stack/stored-stack'
 import type { Rendered } from '@windlass/target/resource'

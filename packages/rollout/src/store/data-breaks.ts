@@ -1,3 +1,4 @@
+import { sizeText } from '@windlass/interfaces/wording'
 import { ignoreDamage } from '@windlass/target/record-definition'
 import { defineRecord } from '@windlass/target/stored-record'
 import type { Target } from '@windlass/target/target'
@@ -128,10 +129,5 @@ export function breakWarning(
 function sizeOf({ claim, atMs, size }: FoundBackup, found: readonly FoundBackup[]): string {
   const bytes = found.find((one) => one.claim === claim && one.atMs === atMs && one.sizeBytes !== undefined)?.sizeBytes
   if (bytes === undefined) return size ? `a volume of ${size}` : 'size unknown'
-  const units = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB']
-  const power = Math.max(
-    0,
-    units.findLastIndex((_, index) => bytes >= 1_024 ** index),
-  )
-  return `${Number((bytes / 1_024 ** power).toFixed(1))} ${units[power]}`
+  return sizeText(bytes)
 }

@@ -2,6 +2,7 @@ import { chainSpanMs, sampleIntervalMs } from '@windlass/facts/chain-times'
 import { askUpgradePlan, isCometBft } from '@windlass/facts/cosmos-upgrade'
 import type { GateState } from '@windlass/facts/gate-state'
 import { sourceOf } from '@windlass/facts/node-source'
+import { spanText } from '@windlass/interfaces/duration-text'
 import type { ChainGateSpec } from '@windlass/interfaces/gate-spec'
 import type { Observation } from '@windlass/target/observation'
 import type { Workload } from '@windlass/target/resource'
@@ -72,8 +73,7 @@ export class HaltWatch {
     if (best < height - this.#unseenBlocks(nodes, spec)) {
       if (isStalled && nodes.every(({ hasFailed }) => hasFailed))
         return { state: 'fail', reason: `its nodes stopped answering at height ${best}` }
-      const seconds = Math.ceil((height - best) * spec.blockTimeSeconds)
-      const left = seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} minutes`
+      const left = spanText((height - best) * spec.blockTimeSeconds * 1_000)
       const outlook = isStalled
         ? 'stalled; if it has halted there, press Ctrl-C and correct `upgrade.height`'
         : `about ${left} remain`

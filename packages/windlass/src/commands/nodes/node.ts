@@ -3,6 +3,7 @@ import { backUpNode } from '@windlass/chain/back-up'
 import { checkDataDirectory, exportChain, importChain, rewindChain } from '@windlass/chain/data-directory'
 import { restoreSnapshot } from '@windlass/chain/restore-snapshot'
 import { blocksInWords } from '@windlass/interfaces/block-removal'
+import { sizeText } from '@windlass/interfaces/wording'
 import { type CommandContext, type CommandResult, done, exitCode } from '../../command.ts'
 import { sayWarningLines } from '../../reporters/warning-lines.ts'
 
@@ -121,7 +122,7 @@ export async function nodeBackup(flags: NodeBackupFlags, context: CommandContext
   const backup = await backUpNode({ source, directory, keep, signal: context.interruption.drain })
   const { file, bytes, height, hash, restoreSeconds, deleted } = backup
   return done(backup, [
-    `saved the chain up to block ${height} (${hash}) to ${file}: ${(bytes / 2 ** 20).toFixed(1)} MiB`,
+    `saved the chain up to block ${height} (${hash}) to ${file}: ${sizeText(bytes)}`,
     `restoring it as a test took ${restoreSeconds} s`,
     ...deleted.map((name) => `deleted ${name}`),
   ])
