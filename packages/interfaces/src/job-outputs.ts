@@ -30,14 +30,10 @@ export function parseOutputs(
   return { problem: isInvalidJson ? `${problem}: what it wrote is not valid JSON` : problem }
 }
 
-/**
- * All values in a file of outputs, and the number of the first line that may be the rest of the value above it. With `isVerbatim`,
- * quotes and comments stay part of a value, as they may in the outputs that a release has stored.
- */
+/** All values in a file of outputs, and the number of the first line that may be the rest of the value above it. */
 export function writtenOutputs(
   text: string | undefined,
   names: readonly string[],
-  { isVerbatim = false } = {},
 ): {
   readonly values: ReadonlyMap<string, string>
   readonly strayLine?: number | undefined
@@ -55,7 +51,7 @@ export function writtenOutputs(
     const [, name, value = ''] = /^\s*(\w+)\s*=(.*)$/.exec(line) ?? []
     // The last line of wrapped base64 looks like a name without a value.
     if (name === undefined || (!names.includes(name) && /^=?$/.test(value))) strayLine ??= index + 1
-    else values.set(name, isVerbatim ? value.trim() : dotenvValue(value))
+    else values.set(name, dotenvValue(value))
   }
   return { values, strayLine }
 }

@@ -2,16 +2,13 @@ import type { Component } from '@windlass/stack/component'
 import type { Stack } from '@windlass/stack/stack'
 import { savesAtStop } from '@windlass/stack/stop-time'
 
-/** The default of the schema, which stored descriptions have too. */
-const schemaSeconds = 30
 /** A node or a database may write its cache for minutes. */
 const usualSavingSeconds = 300
 
 /** The time that a database, or the nodes of a custom chain, get to stop; undefined for other components. */
 export function savingSeconds(stack: Stack, name: string): number | undefined {
-  const component = stack.components[name]
-  if (!savesAtStop(component)) return undefined
-  return writtenSeconds(stack, name, component.pod.drainSeconds) ?? usualSavingSeconds
+  if (!savesAtStop(stack.components[name])) return undefined
+  return stack.localPods?.[name]?.drainSeconds ?? usualSavingSeconds
 }
 
 /** Gives the pods of each database the time that it gets to stop. */
@@ -22,11 +19,6 @@ export function withSavingDatabases(stack: Stack, described: Stack): Stack {
     return [name, isSaving ? { ...component, pod: { ...component.pod, drainSeconds } } : component]
   })
   return { ...stack, components: Object.fromEntries(components) }
-}
-
-/** Returns the time that the stack file sets, if any. `localPods` has it on both targets; a stored description may have only the `resolved` one. */
-function writtenSeconds({ localPods }: Stack, name: string, resolved: number): number | undefined {
-  return localPods?.[name]?.drainSeconds ?? (resolved === schemaSeconds ? undefined : resolved)
 }
 
 /** Whether a user has changed that time. The running replicas may have an earlier default, so this counts even if it is the present one. */

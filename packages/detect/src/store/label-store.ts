@@ -4,6 +4,7 @@ import { mayFail } from '@windlass/errors/may-fail'
 import type { Logger } from '@windlass/service/logger'
 import { writeAtomically } from '@windlass/service/write-atomically'
 import { z } from 'zod'
+import { earlierLabels } from '../analyse/conversions/earlier-stores.ts'
 import { readIfPresent } from '../read/files/shared-files.ts'
 import { hashSchema } from '../read/transactions/hex.ts'
 import { oneByOne, pause } from '../read/waiting/wait.ts'
@@ -53,9 +54,7 @@ export class LabelStore {
   static async open(options: LabelStoreOptions): Promise<LabelStore> {
     const store = new LabelStore(options)
     await mkdir(options.directory, { recursive: true })
-    // The first releases stored a list.
-    const former = (await readIfPresent(join(options.directory, 'labels.json')))?.toString()
-    for (const label of z.array(labelSchema).parse(JSON.parse(former || '[]'))) store.#merge(label)
+    for (const label of z.array(labelSchema).parse(await earlierLabels(options.directory))) store.#merge(label)
     const entries = entriesOf((await readIfPresent(store.#path))?.toString().split('\n') ?? [])
     for (const entry of entries) store.#merge(entry)
     if (entries.length > 2 * store.#entries.size) {

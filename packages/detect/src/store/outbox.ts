@@ -4,6 +4,7 @@ import { deleteOwn } from '@windlass/data/own-files'
 import { systemCode } from '@windlass/errors/describe-error'
 import { temporarySuffix, writeAtomically } from '@windlass/service/write-atomically'
 import { z } from 'zod'
+import { renamedDelivery } from '../analyse/conversions/earlier-stores.ts'
 import { oneByOne } from '../read/waiting/wait.ts'
 import { FileAlerts } from './file-alerts.ts'
 import { scoredTransactionSchema } from './scored-transaction.ts'
@@ -53,7 +54,9 @@ export class Outbox {
       if (systemCode(error) === 'ENOENT') return []
       throw error
     })
-    for (const name of names.filter((one) => /\.(json|withdrawal)$/.test(one))) {
+    for (const found of names) {
+      const name = await renamedDelivery(this.#directory, found)
+      if (!name.endsWith('.json')) continue
       const delivery = deliverySchema.parse(JSON.parse(await readFile(join(this.#directory, name), 'utf8')))
       this.#deliveries.set(delivery.id, delivery)
     }
@@ -114,7 +117,7 @@ export class Outbox {
     for (const suffix of ['', temporarySuffix]) deleteOwn(`${this.#pathOf(delivery)}${suffix}`)
   }
 
-  #pathOf({ id, withdraws }: Delivery): string {
-    return join(this.#directory, `${id}.${withdraws === undefined ? 'json' : 'withdrawal'}`)
+  #pathOf({ id }: Delivery): string {
+    return join(this.#directory, `${id}.json`)
   }
 }

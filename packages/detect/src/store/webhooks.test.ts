@@ -1,10 +1,13 @@
 import { createHmac } from 'node:crypto'
-import { rm } from 'node:fs/promises'
+import { readdir, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { createHttpServer } from '@windlass/service/http-server'
 import { createLogger } from '@windlass/service/logger'
 import { expect, test, vi } from 'vitest'
 import { anomaly } from '../../testing/anomaly.ts'
 import { temporaryDirectory } from '../../testing/temporary-directory.ts'
+import { Outbox } from './outbox.ts'
+import { jsonOf } from './scored-transaction.ts'
 import { signatureOf, Webhooks } from './webhooks.ts'
 
 const secret = 'whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw'
@@ -134,6 +137,19 @@ test('a changed or returning alert has a new ID, and only a receiver that asks g
   expect(plain.map(({ id }) => id === plain[0]?.id)).toEqual([true, true, false])
   expect(asking.map(({ withdraws }) => withdraws)).toEqual([undefined, asking[0]?.id, undefined, undefined])
   expect(new Set(asking.map(({ id }) => id)).size).toBe(4)
+})
+
+test('a withdrawal that 0.7.0 has left waiting is sent once', async () => {
+  await using directory = await temporaryDirectory()
+  const outbox = new Outbox(directory.path)
+  const id = 'a'.repeat(32)
+  const alert = jsonOf(anomaly(1, 0))
+  const delivery = { id, target: 'one', host: 'pager', alert, withdraws: 'b'.repeat(32), attempts: 1, dueAtMs: 0 }
+  await writeFile(join(directory.path, `${id}.withdrawal`), JSON.stringify(delivery))
+  await outbox.load()
+  expect(outbox.deliveries).toMatchObject([{ id, withdraws: delivery.withdraws }])
+  outbox.remove(id)
+  expect(await readdir(directory.path)).toEqual([])
 })
 
 test.each(['a corrected URL', 'the repaired webhook'])(

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { basename, delimiter, dirname, resolve } from 'node:path'
 import type { ProcessSet } from '@windlass/target/process-set'
+import { unrecordedInterpreter } from '../conversions/interpreters.ts'
 import { fileAt, ifReadable } from '../files/file-facts.ts'
 import { findOnPath } from '../files/find-on-path.ts'
 import type { DesiredSet } from '../state/desired-set.ts'
@@ -34,11 +35,8 @@ export function interpreterOf(set: ProcessSet, running: DesiredSet | undefined, 
   const lasting = path.split(delimiter).filter((directory) => !yarnWrappers.test(directory))
   const present = findOnPath(name, lasting.join(delimiter)) ?? findOnPath(name, path)
   const inherited = running?.applied[0]?.launch.entry === set.program ? running.inherited : {}
-  // Without an interpreter on record, the program has the one on the PATH that it was started with.
-  const {
-    PATH: recordedPath = path,
-    [interpreterVariable]: recorded = recordedPath === path ? present : findOnPath(name, recordedPath),
-  } = inherited
+  const { PATH: recordedPath = path, [interpreterVariable]: recorded = unrecordedInterpreter(name, inherited, path) } =
+    inherited
   const fromPath = present === undefined ? undefined : { file: present, path }
   if (recorded === undefined || recorded === present || basename(recorded) !== name) return fromPath
   if (fileAt(recorded) === undefined)

@@ -2,6 +2,7 @@ import { CodedError } from '@windlass/errors/coded-error'
 import { ambiguousValueWarning, type EnvFile } from '@windlass/interfaces/env-file'
 import type { ProcessSecret } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
+import { mayReplaceUnrecorded } from '../conversions/applied-secrets.ts'
 import { ifReadable } from '../files/file-facts.ts'
 import { readDesiredSet } from '../state/desired-set.ts'
 import { HiddenValues } from '../state/hidden-values.ts'
@@ -99,9 +100,7 @@ function mayReplaceStopped({ revisions }: SecretContext, { resource, secret, var
   const ofDotenv = revisions.baselineOf(dotenvId).parts
   const last = revisions.baselineOf(appliedId).parts[variable]
   if (last !== undefined) return last in ofDotenv || last === revisions.fingerprint(`${variable}=${value}`)
-  // Until a secret is applied, only its first value is on record, and which variables `.env` has ever supplied.
-  const first = revisions.baselineOf(resource.id).parts[partOf(secret)]
-  return first === undefined || first === revisions.fingerprint(value) || Object.values(ofDotenv).includes(variable)
+  return mayReplaceUnrecorded(revisions, { id: resource.id, part: partOf(secret), variable, value }, ofDotenv)
 }
 
 /** Records the fingerprints of the secrets with which a resource has just been applied. */

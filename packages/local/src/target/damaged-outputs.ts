@@ -1,6 +1,6 @@
 import { join } from 'node:path'
-import { writtenOutputs } from '@windlass/interfaces/job-outputs'
 import { jsonIn } from '@windlass/interfaces/json-text'
+import { outputsAsStored } from '@windlass/interfaces/quoted-outputs'
 import { z } from 'zod'
 import { listDocuments, readFileIfPresent } from '../files/atomic-file.ts'
 import { dataDirectoryOf, fileOfName, type Home, setNameOf } from '../files/home.ts'
@@ -31,7 +31,7 @@ export function hasDamagedOutputs(home: Home, id: string): boolean {
   if (release === undefined || (finishedAtMs(home, replica) ?? 0) > release.createdAtMs) return false
   const { component = '' } = release.rendered.workloads.find(({ resource }) => resource === id) ?? {}
   const released = release.description.outputs[component] ?? {}
-  const { values } = writtenOutputs(text ?? '', Object.keys(released), { isVerbatim: true })
+  const values = outputsAsStored(text ?? '', Object.keys(released), (name, value) => released[name] === value)
   return Object.entries(released).some(([name, value]) => {
     const written = values.get(name) ?? ''
     return written !== value && value.startsWith(written)

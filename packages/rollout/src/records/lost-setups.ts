@@ -1,6 +1,6 @@
 import type { Unverified } from '@windlass/facts/gate-state'
-import { writtenOutputs } from '@windlass/interfaces/job-outputs'
 import { variableOfKey } from '@windlass/interfaces/process-environment'
+import { outputsAsStored } from '@windlass/interfaces/quoted-outputs'
 import { outputNamesOf, usedOutputs } from '@windlass/stack/job-outputs'
 import type { Stack } from '@windlass/stack/stack'
 import type { LostSetup } from '@windlass/target/release-queries'
@@ -104,12 +104,9 @@ function usesOneOf({ components, outputs }: Stack, job: string, runs: readonly s
   const names = Object.values(components)
     .flatMap(usedOutputs)
     .flatMap((used) => (used.job === job && !secret.includes(used.name) ? used.name : []))
-  // A value that is stored with its quotes stays so.
-  const written = runs.flatMap((text) => [false, true].map((isVerbatim) => writtenOutputs(text, names, { isVerbatim })))
-  return (
-    names.length === 0 ||
-    written.some(({ values }) => names.every((name) => values.get(name) === outputs?.[job]?.[name]))
-  )
+  const isUsed = (name: string, value: string | undefined) => value === outputs?.[job]?.[name]
+  const written = runs.map((text) => outputsAsStored(text, names, isUsed))
+  return names.length === 0 || written.some((values) => names.every((name) => isUsed(name, values.get(name))))
 }
 
 /**

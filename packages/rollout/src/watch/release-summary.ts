@@ -123,7 +123,10 @@ function summaryOf(release: Release): Release {
     by,
     createdAtMs,
     finishedAtMs,
-    description: checkedWorkloads.length > 0 ? checkSummary(checkedWorkloads) : undefined,
+    description:
+      release.description && checkedWorkloads.length > 0
+        ? checkSummary(release.description, checkedWorkloads)
+        : undefined,
     rendered: { ...rendered, resources },
     operations: [],
     paragraph: paragraph && firstLine(paragraph),

@@ -34,6 +34,17 @@ test.each([
   })
 })
 
+test('a stored time to stop counts as written, unless it is the default', () => {
+  const database = (drainSeconds: number) => ({
+    kind: 'database',
+    image: 'db:1',
+    ports: { sql: 5432 },
+    pod: { drainSeconds },
+  })
+  const components = { slow: database(120), usual: database(30) }
+  expect(read({ ...description({}), components }).localPods).toEqual({ slow: { drainSeconds: 120 } })
+})
+
 test('the summary for a watcher keeps its checks', () => {
   const checkedWorkloads = [{ name: 'api', checks: false }]
   expect(read({ checkedWorkloads })).toMatchObject({ components: {}, checkedWorkloads })

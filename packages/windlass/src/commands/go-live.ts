@@ -1,13 +1,7 @@
 import { writeFile } from 'node:fs/promises'
 import type { CheckResult } from '@windlass/cluster/check-result'
 import { confirms, fails, type Outcome, passes } from '@windlass/cluster/check-result'
-import {
-  failureIdOf,
-  readConfirmations,
-  recordConfirmations,
-  withConfirmation,
-  withFailure,
-} from '@windlass/cluster/confirmations'
+import { readConfirmations, recordConfirmations, withConfirmation } from '@windlass/cluster/confirmations'
 import { isCodedError } from '@windlass/errors/coded-error'
 import { mayFail } from '@windlass/errors/may-fail'
 import { goLiveChecks } from '@windlass/render/kubernetes/go-live'
@@ -152,9 +146,7 @@ async function withRecords(
   })
   const results = seen.map((result) => {
     const drill = drills.find(({ component }) => result.id.startsWith(`restore-drilled/${component}/`))
-    const tried = drill
-      ? withDrill(result, drill, releases)
-      : withFailure(result, confirmations.get(failureIdOf(result.id)))
+    const tried = drill ? withDrill(result, drill, releases) : result
     return withConfirmation(tried, confirmations.get(result.id), { atMs, release })
   })
   return { results, release }

@@ -1,6 +1,7 @@
-import { failureIdOf, readConfirmations, recordConfirmations } from '@windlass/cluster/confirmations'
+import { readConfirmations, recordConfirmations } from '@windlass/cluster/confirmations'
 import { systemClock } from '@windlass/facts/clock'
 import { authorizationOf } from '@windlass/facts/described-request'
+import { roughDurationText } from '@windlass/interfaces/duration-text'
 import { apiAnswers } from '@windlass/render/detector-access'
 import { expectedRelease, readRecentReleases } from '@windlass/rollout/history'
 import type { ComponentOf } from '@windlass/stack/component'
@@ -93,19 +94,20 @@ export async function loadTest(options: LoadTestFlags, context: CommandContext):
   const seconds = parts.length * partSeconds
   const errors = parts.reduce((sum, part) => sum + failuresOf(part), 0)
   const p99Ms = Math.max(...parts.map(({ latency }) => latency.p99))
-  const time = seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} min`
+  const time = roughDurationText(seconds * 1_000)
   const held = `${rate} requests/s for ${time}: ${errors} error${errors === 1 ? '' : 's'}, p99 ${Math.round(p99Ms)} ms`
   const limit = problem === undefined ? `${most}/s are answered as well` : `at ${most}/s ${problem}`
   const stored = { records: target.records, signal }
   const check = `load-tested/${name}/${host}/${rateLimitPerSecond}`
-  const record = async (id: string, note: string) => {
+  const record = async (note: string) => {
     const release = expectedRelease(await readRecentReleases(stored))?.number ?? 0
-    await recordConfirmations(stored, [id], { by: currentUser(), atMs: systemClock.nowMs(), release, days: 90, note })
+    const given = { by: currentUser(), atMs: systemClock.nowMs(), release, days: 90, note, hasFailed: !isBorne }
+    await recordConfirmations(stored, [check], given)
   }
-  if (isBorne && rate >= rateLimitPerSecond) await record(check, held)
+  if (isBorne && rate >= rateLimitPerSecond) await record(held)
   // A failure above the rate limit does not refute an earlier pass.
-  if (!isBorne && (rate <= rateLimitPerSecond || !(await readConfirmations(stored)).has(check)))
-    await record(failureIdOf(check), limit)
+  const earlier = isBorne ? undefined : (await readConfirmations(stored)).get(check)
+  if (!isBorne && (rate <= rateLimitPerSecond || !earlier || earlier.hasFailed)) await record(limit)
   return {
     exitCode: isBorne ? exitCode.done : exitCode.failed,
     data: { target: target.description, rate, seconds, errors, p99Ms, most, problem },

@@ -7,9 +7,9 @@ import { openLocal } from '../target/open-local.ts'
 import { waitingClock } from './waiting-clock.ts'
 
 // The supervisor runs this program before each start of a signer. It prints as lines of JSON whether that key has voted elsewhere.
-// Running stacks have recorded its path, and their supervisor may pass only the first two arguments and read one answer.
+// Running stacks have recorded its path.
 
-const [home = '', replica = '', endedAtMs = Date.now(), occasion, idleAtMs = 0] = process.argv.slice(2)
+const [home = '', replica = '', endedAtMs, occasion, idleAtMs = 0] = process.argv.slice(2)
 const target = openLocal({ home, directory: dirname(home), environment: process.env })
 // On a busy machine, loading the client would use up the time that the witnesses have.
 await import('@windlass/service/http-request')
@@ -24,5 +24,5 @@ const answers =
     : checkStart({ target, clock: waitingClock, signal }, start)
 const print = (answer: object) => writeSync(1, `${JSON.stringify(answer)}\n`)
 print((await answers.next()).value ?? { state: 'unknown' })
-if (occasion !== undefined) for await (const answer of answers) print(answer)
+for await (const answer of answers) print(answer)
 process.exit(0)

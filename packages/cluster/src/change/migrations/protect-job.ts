@@ -4,6 +4,7 @@ import type { IJob } from 'kubernetes-models/batch/v1'
 import { createObject, requestDeletion } from '../../api/live/collection.ts'
 import type { LiveObject } from '../../api/live/live-object.ts'
 import type { NamespaceScope } from '../../api/ownership.ts'
+import { formerProtection } from '../../conversions/job-protection.ts'
 import { longestSeconds, type WantedObject } from '../apply/wanted-object.ts'
 
 /*
@@ -23,12 +24,6 @@ interface Protection {
 const currentProtection: Protection = {
   mark: 'windlass.dev/protected-migration',
   podAnnotations: { 'karpenter.sh/do-not-disrupt': 'true' },
-}
-
-/** A live Job may have this protection. If it were not recognised, the Job would be created again, and migrate twice. */
-const formerProtection: Protection = {
-  mark: 'windlass.dev/migration',
-  podAnnotations: { ...currentProtection.podAnnotations, 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'false' },
 }
 
 /** Adds the settings that keep Kubernetes from interrupting a migration. The user's own annotations and deadline stay. */

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { CheckResult } from '../check-result.ts'
-import { failureIdOf, readConfirmations, recordConfirmations, withConfirmation, withFailure } from './confirmations.ts'
+import { readConfirmations, recordConfirmations, withConfirmation } from './confirmations.ts'
 
 const dayMs = 86_400_000
 const drill: CheckResult = {
@@ -40,14 +40,17 @@ describe('a confirmation before going live', () => {
 
   it('replaces a failed attempt, and is replaced by one', async () => {
     const load = { ...drill, id: 'load-tested/entry/example.test/100' }
-    const stateAfter = async (id: string) => {
-      await recordConfirmations(stored, [id], given)
-      const all = await readConfirmations(stored)
-      return withConfirmation(withFailure(load, all.get(failureIdOf(load.id))), all.get(load.id), given).state
+    const state = async () => withConfirmation(load, (await readConfirmations(stored)).get(load.id), given).state
+    const stateAfter = async (hasFailed: boolean) => {
+      await recordConfirmations(stored, [load.id], { ...given, hasFailed })
+      return state()
     }
-    expect(await stateAfter(failureIdOf(load.id))).toBe('fail')
-    expect(await stateAfter(load.id)).toBe('confirmed')
-    expect(await stateAfter(failureIdOf(load.id))).toBe('fail')
+    // As 0.7.0 has stored a failure.
+    records.set('go-live', [{ ...given, check: `failed/${load.id}`, expiresAtMs: dayMs }])
+    expect(await state()).toBe('fail')
+    expect(await stateAfter(false)).toBe('confirmed')
+    expect(await stateAfter(true)).toBe('fail')
+    expect(await stateAfter(false)).toBe('confirmed')
   })
 
   it('of a restore drill counts until another release runs', async () => {

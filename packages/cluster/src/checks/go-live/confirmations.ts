@@ -1,5 +1,6 @@
 import { defineRecord, type StoredRecords } from '@windlass/target/stored-record'
 import { z } from 'zod'
+import { currentConfirmation } from '../../conversions/confirmations.ts'
 import type { CheckResult } from '../check-result.ts'
 
 const dayMs = 86_400_000
@@ -14,6 +15,8 @@ const confirmationSchema = z.object({
   note: z.string().optional(),
   /** The release that ran then. */
   release: z.int(),
+  /** A load test has failed, for the reason in `note`. */
+  hasFailed: z.boolean().optional(),
 })
 
 const record = defineRecord({
@@ -28,39 +31,25 @@ type Confirmation = z.infer<typeof confirmationSchema>
 
 /** By the id of their check; unreadable ones have to be given again. */
 export async function readConfirmations(stored: StoredRecords): Promise<ReadonlyMap<string, Confirmation>> {
-  return new Map((await record.read(stored))?.map((one) => [one.check, one]))
+  return new Map((await record.read(stored))?.map(currentConfirmation).map((one) => [one.check, one]))
 }
 
 /** Remembers that the user has confirmed these checks. Each replaces the earlier confirmation or failure of its check. */
 export async function recordConfirmations(
   stored: StoredRecords,
   checks: readonly string[],
-  given: Pick<Confirmation, 'by' | 'atMs' | 'release' | 'note'> & { readonly days: number },
+  given: Pick<Confirmation, 'by' | 'atMs' | 'release' | 'note' | 'hasFailed'> & { readonly days: number },
 ): Promise<void> {
   if (checks.length === 0) return
   const { days, ...rest } = given
   const added = checks.map((check) => [check, { check, ...rest, expiresAtMs: given.atMs + days * dayMs }] as const)
-  const isReplaced = (id: string) => checks.some((check) => id === failureIdOf(check) || check === failureIdOf(id))
-  const kept = [...(await readConfirmations(stored))].filter(([id]) => !isReplaced(id))
-  await record.write(stored, [...new Map([...kept, ...added]).values()])
-}
-
-/** Returns the id under which a failed attempt at a check is recorded. */
-export function failureIdOf(check: string): string {
-  return `failed/${check}`
-}
-
-/** Fails an open check whose last attempt has failed. */
-export function withFailure(result: CheckResult, failure: Confirmation | undefined): CheckResult {
-  if (result.state !== 'confirm' || failure === undefined) return result
-  const { atMs, release, note } = failure
-  return { ...result, state: 'fail', detail: `it failed on ${dateOf(atMs)} with release ${release}: ${note}` }
+  await record.write(stored, [...new Map([...(await readConfirmations(stored)), ...added]).values()])
 }
 
 /** Kinds of checks whose result a later release may change. */
 const releaseBoundChecks = /^(load-tested|restore-drilled)\//
 
-/** A check that is confirmed, or that says why its confirmation no longer counts. It never overrides a failure. */
+/** A check that is confirmed, has failed its last attempt, or says why its confirmation no longer counts. It never overrides a failure. */
 export function withConfirmation(
   result: CheckResult,
   confirmation: Confirmation | undefined,
@@ -68,6 +57,8 @@ export function withConfirmation(
 ): CheckResult {
   if (result.state !== 'confirm' || confirmation === undefined) return result
   const { by, atMs, expiresAtMs, note, release } = confirmation
+  if (confirmation.hasFailed)
+    return { ...result, state: 'fail', detail: `it failed on ${dateOf(atMs)} with release ${release}: ${note}` }
   const summary = `confirmed by ${by} on ${dateOf(atMs)}${note === undefined ? '' : `: ${note}`}`
   if (expiresAtMs <= now.atMs) return { ...result, detail: `${summary}, which expired on ${dateOf(expiresAtMs)}` }
   if (releaseBoundChecks.test(result.id) && release !== now.release)

@@ -1,11 +1,10 @@
 import { randomUUID } from 'node:crypto'
+import { earlierLabelsKey } from '../../analyse/conversions/earlier-stores.ts'
 import type { SharedJournal } from '../label-store.ts'
 import type { RedisConnection } from './redis-connection.ts'
 
 /** A list whose first item is the ID of the journal. */
 const journalKey = 'labels:journal'
-/** The first releases stored the labels in a hash. */
-const formerKey = 'labels'
 const itemsAtOnce = 1_000
 
 /** Creates the journal with which replicas exchange labels. Its methods reject while Redis is unavailable. */
@@ -25,7 +24,7 @@ export function redisLabels(connection: RedisConnection): SharedJournal {
         await connection.run('store labels', (redis) => redis.rpush(journalKey, randomUUID()))
         found = await connection.run('return labels', (redis) => redis.lindex(journalKey, 0))
       }
-      const entries = isNew ? await connection.run('return labels', (redis) => redis.hvals(formerKey)) : []
+      const entries = isNew ? await connection.run('return labels', (redis) => redis.hvals(earlierLabelsKey)) : []
       let at = isNew ? 1 : next
       while (true) {
         const some = await connection.run('return labels', (redis) =>

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { CodedError } from '@windlass/errors/coded-error'
-import { parseOutputs, writtenOutputs } from '@windlass/interfaces/job-outputs'
+import { parseOutputs } from '@windlass/interfaces/job-outputs'
+import { outputsAsStored } from '@windlass/interfaces/quoted-outputs'
 import { expectedRelease, latestRelease, readHistory, readIntactReleases } from '@windlass/rollout/history'
 import { readJobRuns, runsJob } from '@windlass/rollout/job-runs'
 import type { OutputReplacement, Plan } from '@windlass/rollout/plan'
@@ -249,14 +250,13 @@ async function withWrittenOutputs(
     if ('problem' in parsed || job?.kind !== 'job') continue
     const kept = (key: string, value: string) =>
       job.secretOutputs?.includes(key) ? (target.hide?.(value) ?? '') : value
-    // A value that was stored with its quotes or comment stays, because a change would restart its users.
-    const verbatim = writtenOutputs(text ?? lastRun?.text, outputNamesOf(job), { isVerbatim: true }).values
-    const values = Object.entries(parsed.values).map(([key, value]) => {
-      const stored = known[name]?.[key]
-      const isUnchanged = stored !== undefined && stored === kept(key, verbatim.get(key) ?? value)
-      return [key, isUnchanged ? stored : kept(key, value)]
-    })
-    outputs[name] = Object.fromEntries(values)
+    const names = Object.keys(parsed.values)
+    const values = outputsAsStored(
+      text ?? lastRun?.text,
+      names,
+      (key, value) => known[name]?.[key] === kept(key, value),
+    )
+    outputs[name] = Object.fromEntries(names.map((key) => [key, kept(key, values.get(key) ?? '')]))
   }
   return outputs
 }
