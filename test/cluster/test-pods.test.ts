@@ -60,6 +60,32 @@ test('a failed test leaves the Deployment untouched, also after an eviction, and
   expect(await field('.metadata.generation')).toBe(generation)
 })
 
+test('a deploy that is cancelled during its test puts the ConfigMap back, and names the Secret that stays', async () => {
+  const moreTemplates = `          envFrom: [{ configMapRef: { name: settings } }, { secretRef: { name: login } }]
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: { name: settings }
+data: { MODE: "{{ .Values.status }}" }
+---
+apiVersion: v1
+kind: Secret
+metadata: { name: login }
+stringData: { TOKEN: "token-{{ .Values.status }}" }
+`
+  const { place, run, startBadDeploy } = await adoptedChart(1, { ...patient, moreTemplates })
+  const mode = () => run('get', 'configmap/settings', '--output=jsonpath={.data.MODE}')
+  const command = await startBadDeploy()
+  expect(await mode()).toBe('500')
+  command.signal('SIGTERM')
+  const { stdout } = await command.ended
+  expect(await mode()).toBe('200')
+  expect(stdout).toContain('ConfigMap settings has its old values back')
+  expect(stdout).toContain('Secret login keeps its new values, which the old version of Deployment api gets too.')
+  await place.ends(0, ...good)
+  expect(await mode()).toBe('201')
+})
+
 test('a quota with room for one extra pod lets a test pod and its successor run in turn', async () => {
   const { place, run, statuses } = await adoptedChart(2, hasty)
   await run('create', 'quota', 'pods', '--hard=pods=3')

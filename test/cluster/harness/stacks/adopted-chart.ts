@@ -7,7 +7,12 @@ import { shopProgram } from '../../../support/fixtures/shop-site.ts'
 import { CommandPlace } from '../command-place.ts'
 import { kubectl } from '../kubectl.ts'
 
-const template = `apiVersion: apps/v1
+const template = `apiVersion: v1
+kind: Service
+metadata: { name: api }
+spec: { selector: { app: api }, ports: [{ port: 80, targetPort: 8080 }] }
+---
+apiVersion: apps/v1
 kind: Deployment
 metadata: { name: api }
 spec:
@@ -24,17 +29,13 @@ spec:
           env: [{ name: WINDLASS_HTTP_PORT, value: "8080" }, { name: STATUS, value: "{{ .Values.status }}" }]
           ports: [{ containerPort: 8080 }, { containerPort: 9999 }]
           readinessProbe: { httpGet: { path: /ready, port: 8080 }, periodSeconds: 2, timeoutSeconds: 5 }
----
-apiVersion: v1
-kind: Service
-metadata: { name: api }
-spec: { selector: { app: api }, ports: [{ port: 80, targetPort: 8080 }] }
 `
 
 interface ChartOptions {
   /** Further settings of the component. */
   readonly settings?: object
   readonly timeouts?: object
+  /** This follows the last field of the container. */
   readonly moreTemplates?: string
 }
 

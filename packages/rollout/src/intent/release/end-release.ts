@@ -22,6 +22,7 @@ import { backupsOfMigrations, effectsOfLaterReleases } from './data/lasting-effe
 import { finishRelease } from './record-release.ts'
 import type { ReleaseEnd, ReleaseRun } from './release-context.ts'
 import { settleHolds } from './settle-holds.ts'
+import { settleSettings } from './settle-settings.ts'
 import { unfinishedVersions } from './unfinished-versions.ts'
 import { untestedVersions } from './untested-versions.ts'
 
@@ -122,7 +123,7 @@ async function partlyRefused(run: ReleaseRun): Promise<Ending<ReleaseEnd>> {
 }
 
 async function interrupted(run: ReleaseRun): Promise<Ending<ReleaseEnd>> {
-  const settled = await settleHolds(run)
+  const settled = [...(await settleHolds(run)), ...(await settleSettings(run))]
   const paragraph = [`Release ${run.release.number} was interrupted by the user.`, ...settled].join('\n')
   const release = await finishRelease(run, {
     ...run.release,
