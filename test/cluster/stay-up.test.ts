@@ -122,8 +122,10 @@ describe('an adopted workload', () => {
     const { stdout } = await place.ends(1, 'deploy')
     expect(stdout).toMatch(/^failed: ConfigMap settings has changed since the start of api-/m)
     expect(stdout).toMatch(/^failed: Secret login has changed since the start of api-/m)
+    expect((await place.ends(1, 'health')).stdout).toContain('ConfigMap settings has changed since the start')
     await place.ends(1, 'verify', '--strict')
     await place.ends(0, 'restart', 'tree')
+    await place.ends(0, 'health')
     await place.ends(0, 'verify', '--strict')
   })
 

@@ -134,6 +134,11 @@ export const causes = {
     run('Read its log.', 'logs', workload),
     run('If the release is not at fault, confirm that.', 'verify', '--checked', component),
   ),
+  'settings-not-in-effect': row(
+    { severity: 'degraded', notify: 'never', runbook: null },
+    'The last release has changed a ConfigMap or Secret, but not the pods that read it.',
+    run('Restart the pods.', 'restart', workload),
+  ),
   'certificate-missing': row(
     { severity: 'unhealthy', notify: 'if-lasting', runbook: null },
     'The DNS record of the host leads elsewhere, the ports 80 and 443 are closed, or the issuer is out of reach or not trusted.',

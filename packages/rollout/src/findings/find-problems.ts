@@ -20,6 +20,7 @@ import { endpointFindings } from './subjects/network-findings.ts'
 import { outsideStopFindings } from './subjects/outside-stop-findings.ts'
 import { resourceFindings, strandedFindings, testPodFindings } from './subjects/resource-findings.ts'
 import { routeFindings } from './subjects/route-findings.ts'
+import { settingFindings } from './subjects/setting-findings.ts'
 import { unseenVoteFindings, withSignerFindings } from './subjects/signer-findings.ts'
 import { withStallRemedy } from './subjects/stall-remedies.ts'
 import { usageFindings } from './subjects/usage-findings.ts'
@@ -81,6 +82,7 @@ function findingsIn(snapshot: ReleaseSnapshot): readonly Finding[] {
     ...followerFindings(snapshot.followers ?? []),
     ...routeFindings(snapshot),
     ...clientFindings(snapshot),
+    ...settingFindings(snapshot, rendered),
     ...outsideStopFindings(snapshot),
     ...detectors,
     ...(snapshot.watcher ?? []),
