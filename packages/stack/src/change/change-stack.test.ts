@@ -58,6 +58,13 @@ describe('a change to a stored stack', () => {
     expect((await refusal({ kind: 'replicas', component: 'node', replicas: 1 }))?.message).toContain('quorum')
   })
 
+  it('leaves the replicas of a chart to its values', async () => {
+    const components = { shop: { kind: 'chart', chart: './chart' } }
+    const description = stackSchema.parse({ ...(await loadLocalStack()), components })
+    const change: StackChange = { kind: 'replicas', component: 'shop', replicas: 3 }
+    expect(() => changeStack({ description, change })).toThrow('shop has no `replicas` of its own.')
+  })
+
   it('is refused for an unknown component, with the nearest name', async () => {
     const error = await refusal({ kind: 'replicas', component: 'detectr', replicas: 2 })
     expect(error?.code).toBe('STACK_COMPONENT_UNKNOWN')

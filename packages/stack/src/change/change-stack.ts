@@ -27,18 +27,25 @@ export function changeStack(options: {
   const stack = options.description
   const component = stack.components[change.component]
   if (component === undefined) throw unknownComponent(change.component, Object.keys(stack.components), 'release')
+  if (component.kind === 'chart' || component.kind === 'manifests') refuseForAdopted(change)
   if (change.kind === 'replicas') checkReplicas(change.component, component, change.replicas)
   if (change.kind === 'replicas' && stack.target === 'local' && exists)
     checkSignerKeys(component, change.replicas, exists)
-  if (change.kind === 'image' && (component.kind === 'chart' || component.kind === 'manifests'))
-    throw new CodedError('STACK_INVALID', `${change.component} has no \`image\` of its own.`, {
-      hint: adoptedImageHint,
-    })
   const { operation, path, value } = editOf(change)
   const present = valueAt(component, path)
   const next = operation === 'put' ? value : [...(Array.isArray(present) ? present : []), value]
   const components = { ...stack.components, [change.component]: withValue(component, path, next) }
   return withComponents({ stack, components, directory, exists })
+}
+
+/** The files or values of charts and manifests decide what their workloads run, and in how many pods. */
+function refuseForAdopted({ kind, component }: StackChange): void {
+  if (kind !== 'image' && kind !== 'replicas') return
+  const ofReplicas =
+    'Write the number into the values or the manifest, and run `windlass deploy`. In a hurry, use `kubectl scale`, which a rollback keeps.'
+  throw new CodedError('STACK_INVALID', `${component} has no \`${kind}\` of its own.`, {
+    hint: kind === 'image' ? adoptedImageHint : ofReplicas,
+  })
 }
 
 /**
