@@ -502,7 +502,7 @@ test('after a rollback, only the edited files of a project count as not deployed
   place.write('compose.yaml', place.read('compose.yaml').replace('sleep 600', 'sleep 601'))
   await place.done(['deploy'])
   await place.done(['rollback', '--yes'])
-  expect(await shop.windlass('status')).toContain('Not deployed: compose.yaml. To apply')
+  expect(await shop.windlass('status')).toContain('Not deployed: compose.yaml. A deploy may bring back')
 })
 
 test('an old container stays if no successor mounts its volume', async () => {

@@ -7,7 +7,7 @@ import { ignoreDamage } from '@windlass/target/record-definition'
 import { type CommandContext, type CommandResult, done } from '../command.ts'
 import { awaitCachePasswords } from '../deploy/outdated-pods.ts'
 import { keepingOutputs } from '../deploy/outputs/kept-outputs.ts'
-import { undeployedEdits } from '../deploy/undeployed-edits.ts'
+import { noEdits, undeployedEdits } from '../deploy/undeployed-edits.ts'
 import { commandWords } from '../load/command-words.ts'
 import { openRunningTarget, type RunningFlags } from '../load/running-release.ts'
 import { runningStack } from '../load/wanted-stack.ts'
@@ -48,13 +48,13 @@ export async function restart(options: RestartFlags, context: CommandContext): P
           ...result.plan.warnings,
         ].join(' ')
       : `restarted ${restarted.join(', ')}`
-  const undeployed = result.state === 'done' ? await undeployedEdits(options, target, context) : []
+  const edits = result.state === 'done' ? await undeployedEdits(options, target, context) : noEdits
   const words = commandWords(options, undefined, context)
   // The warnings name the replicas that only `start` starts.
   const isDown = names.length + notes.length + restarted.length + result.plan.warnings.length === 0
-  const next = isDown ? [startLine(words.windlass, target.place !== undefined)] : undeployedLines(undeployed, words)
+  const next = isDown ? [startLine(words.windlass, target.place !== undefined)] : undeployedLines(edits, words)
   const lines = [summary, ...runs.map(({ component }) => `The run of ${component} has succeeded.`), ...notes, ...next]
-  const data = { target: target.description, restarted, undeployed: undeployed.length > 0 ? undeployed : undefined }
+  const data = { target: target.description, restarted, undeployed: edits.files.length > 0 ? edits.files : undefined }
   return withOutcome(actionResult(result, target, done(data, lines)), result)
 }
 

@@ -11,7 +11,7 @@ import { type CommandContext, type CommandResult, done, shownLines, usageError }
 import { type CheckoutStanding, checkoutStanding, lackingCommitText } from '../deploy/checkout-standing.ts'
 import { outdatedPodNotes } from '../deploy/outdated-pods.ts'
 import { rollbackNotes } from '../deploy/rollback-notes.ts'
-import { editsSince } from '../deploy/undeployed-edits.ts'
+import { editsSince, noEdits } from '../deploy/undeployed-edits.ts'
 import { onEveryCluster } from '../failover/every-cluster.ts'
 import { commandWords } from '../load/command-words.ts'
 import { openRunningTarget, type RunningFlags, readRunning, stackOfRunning } from '../load/running-release.ts'
@@ -119,9 +119,9 @@ async function outputsAndNotes(
   const running = await readRunning(target, signal)
   const standing = await checkoutStanding(flags.file ?? stackFileHere(context), running, context)
   const isText = context.format === 'text'
-  const edits = isText && !deploy?.isRunning ? await editsSince({ ...running, standing }, flags, context) : []
+  const edits = isText && !deploy?.isRunning ? await editsSince({ ...running, standing }, flags, context) : noEdits
   const { outputs, notes: outputNotes } = await runningOutputs(running, signal)
-  const editNotes = edits.length > 0 ? 'never' : 'once'
+  const editNotes = edits.files.length > 0 ? 'never' : 'once'
   const notes = [
     // A store that does not answer is among the problems already.
     ...(health.state === 'unknown' && target.place

@@ -4,7 +4,7 @@ import { startAllIntent, startIntent, stopIntent, stoppedOrStarted } from '@wind
 import { stopRemoved } from '@windlass/rollout/stop-removed'
 import { type CommandContext, type CommandResult, done, exitCode } from '../command.ts'
 import { refuseMovedData } from '../deploy/moved-data.ts'
-import { undeployedEdits } from '../deploy/undeployed-edits.ts'
+import { noEdits, undeployedEdits } from '../deploy/undeployed-edits.ts'
 import { commandWords } from '../load/command-words.ts'
 import { openRunningTarget, type RunningFlags } from '../load/running-release.ts'
 import { actionResult, throwFailure, withOutcome } from '../operate/action-result.ts'
@@ -94,7 +94,7 @@ async function stopOrStart(
     return { exitCode: exitCode.failed, data: { target: target.description, started: [], outcome: 'failed' }, lines }
   }
   if (isStart && result.state === 'done') sayLines((await target.clearPredecessors?.(signal)) ?? [], context)
-  const edits = isStart && result.state === 'done' ? await undeployedEdits(options, target, context) : []
+  const edits = isStart && result.state === 'done' ? await undeployedEdits(options, target, context) : noEdits
   const idle = named.map((name) => `${name} ${unchanged}`).join('; ') || 'nothing was started'
   const summary = names.length === 0 ? idle : `${outcome} ${names.join(', ')}`
   const others = (target.keys?.secondInstances() ?? [])
@@ -120,7 +120,7 @@ async function stopOrStart(
       target: target.description,
       [outcome]: names,
       notes: result.plan.notes?.length ? result.plan.notes : undefined,
-      undeployed: edits.length > 0 ? edits : undefined,
+      undeployed: edits.files.length > 0 ? edits.files : undefined,
     },
     [summary, ...(result.plan.notes ?? []), ...next],
   )

@@ -44,7 +44,7 @@ export async function resumeFirst(options: DeployOptions, planned: () => Promise
     throw await onlyStart(reason, 'Check its data')
   }
   if (!observation.isAllStopped || unfinishedReleases(releases).length > 0) return
-  if ((await undeployedEdits(flags, target, context)).length === 0) return
+  if ((await undeployedEdits(flags, target, context)).files.length === 0) return
   const failed = command === 'up' ? failedMigration(releases) : undefined
   if (failed)
     throw await onlyStart(

@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs'
 import { relative, resolve } from 'node:path'
 import { isCodedError } from '@windlass/errors/coded-error'
-import { expectedRelease, readHistory } from '@windlass/rollout/history'
+import { expectedRelease, readHistory, readIntactReleases } from '@windlass/rollout/history'
 import { readPreparedUpgrade, withUpgrades } from '@windlass/rollout/prepared-upgrade'
 import type { Release } from '@windlass/rollout/release'
 import { outputNamesOf } from '@windlass/stack/job-outputs'
@@ -15,9 +15,12 @@ import { readComposeProjects, withUnreadProjects } from '../load/compose-project
 import { type Running, type RunningFlags, readRunning } from '../load/running-release.ts'
 import { stackFileHere } from '../load/stack-file.ts'
 import { loadWanted } from '../load/wanted-stack.ts'
+import type { UndeployedEdits } from '../reporters/status-lines.ts'
 import { envFilePath, foundVariables } from '../target/env-files.ts'
 import type { OpenedTarget } from '../target/opened-target.ts'
 import { type CheckoutStanding, checkoutStanding } from './checkout-standing.ts'
+
+export const noEdits: UndeployedEdits = { files: [], followRollback: false }
 
 /**
  * Lists the files whose edits the running release lacks: the stack file; on this machine code, compose files, mounted files and `.env`;
@@ -28,7 +31,7 @@ export async function undeployedEdits(
   flags: RunningFlags,
   target: OpenedTarget,
   context: CommandContext,
-): Promise<readonly string[]> {
+): Promise<UndeployedEdits> {
   const running = await readRunning(target, context.interruption.drain)
   const standing = await checkoutStanding(flags.file ?? stackFileHere(context), running, context)
   return editsSince({ ...running, standing }, flags, context)
@@ -39,16 +42,21 @@ export async function editsSince(
   { target, release, standing }: Running & { readonly standing: CheckoutStanding | undefined },
   flags: RunningFlags,
   context: CommandContext,
-): Promise<readonly string[]> {
-  if (!release?.description) return []
+): Promise<UndeployedEdits> {
+  if (!release?.description) return noEdits
   // The differences may be the edits of others.
-  if (standing?.relation === 'ahead' || standing?.relation === 'unknown') return []
+  if (standing?.relation === 'ahead' || standing?.relation === 'unknown') return noEdits
   const searches = [editedStackFile(release, { flags, target }, context)]
   if (target.place === undefined)
     searches.push(editedComposeFiles(release, target, context), editedCode(context), editedEnvFile(release, context))
   else searches.push(editedSources(release, { flags, target }, context))
   const found = await foundBy(searches)
-  return [...new Set(found.map((path) => relative(context.directory, path) || 'this folder'))]
+  if (found.length === 0) return noEdits
+  const recent = await readIntactReleases({ records: target.records, signal: context.interruption.drain })
+  return {
+    files: [...new Set(found.map((path) => relative(context.directory, path) || 'this folder'))],
+    followRollback: release.intent.kind === 'rollback' || recent.at(-1)?.status === 'rolled-back',
+  }
 }
 
 async function foundBy(searches: readonly Promise<readonly string[]>[]): Promise<readonly string[]> {

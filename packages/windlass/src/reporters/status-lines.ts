@@ -60,10 +60,19 @@ export function statusLines(overview: Overview, words: CommandWords): readonly s
   ]
 }
 
+export interface UndeployedEdits {
+  readonly files: readonly string[]
+  /** Whether the last change was a rollback, so that the files may hold the version which it has undone. */
+  readonly followRollback: boolean
+}
+
 /** Names the edited files that do not run, if there are any. */
-export function undeployedLines(files: readonly string[], { windlass }: CommandWords): readonly string[] {
+export function undeployedLines({ files, followRollback }: UndeployedEdits, { windlass }: CommandWords): string[] {
   if (files.length === 0) return []
-  return [`Not deployed: ${firstListed(files, shownFiles)}. To apply your edits: ${windlass('deploy')}`]
+  const next = followRollback
+    ? `A deploy may bring back what was rolled back. To see what it would change: ${windlass('plan')}`
+    : `To apply your edits: ${windlass('deploy')}`
+  return [`Not deployed: ${firstListed(files, shownFiles)}. ${next}`]
 }
 
 function haltLine({ component, height, forMs, isCertain }: Overview['halts'][number]): string {

@@ -89,8 +89,10 @@ export async function servePage(options: {
           if (isCodedError(error, 'WINDLASS_NO_WATCHER')) return null
           throw error
         }),
-      edits: async () =>
-        (await import('../../deploy/undeployed-edits.ts')).undeployedEdits(flags.described, target, context),
+      edits: async () => {
+        const { undeployedEdits } = await import('../../deploy/undeployed-edits.ts')
+        return (await undeployedEdits(flags.described, target, context)).files
+      },
       clusters: async (_, ended) => (await options.clusters?.(ended)) ?? [],
       drills: async (_, ended) =>
         (await readDrills(target.records, ended)).map((one) => ({
