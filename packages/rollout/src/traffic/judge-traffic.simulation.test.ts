@@ -78,7 +78,7 @@ function isStopped(versions: { old: Version; next: Version }, rollout: Rollout, 
   return false
 }
 
-/** `RELEASES=500 SEED=7` repeats the figures of docs/reference/measurements.md. */
+/** `RELEASES=500 SEED=7` repeats the figures of bench/README.md. */
 const releases = Number(process.env['RELEASES'] ?? 100)
 const noisy = { '500': 0.02, '404': 0.1 }
 const rollouts: readonly (readonly [string, Rollout])[] = [
