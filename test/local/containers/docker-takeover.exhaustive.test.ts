@@ -6,51 +6,13 @@ import { homeAt } from '../../../packages/local/src/files/home.ts'
 import { presentSupervisor } from '../../../packages/local/src/state/supervisor-claim.ts'
 import { nodeImage } from '../../support/edits/system.ts'
 import { writeWatchedStack } from '../../support/harness/backed-up-place.ts'
+import { service, startShop } from '../../support/harness/compose-shop.ts'
 import { engineOf, requireCompose } from '../../support/harness/docker-engine.ts'
 import { imageRegistry } from '../../support/harness/image-registry.ts'
 import { Place } from '../../support/harness/place.ts'
 import { programProject } from '../../support/harness/program-project.ts'
 
 beforeEach((context) => requireCompose(context))
-
-const service = {
-  image: nodeImage,
-  init: true,
-  restart: 'unless-stopped',
-  command: ['sh', '-c', 'echo started; exec sleep 600'],
-  healthcheck: { test: ['CMD', 'true'], interval: '1s' },
-}
-
-/** Starts a database with an anonymous volume, an API that needs it, and further services under compose. */
-function startShop(place: Place, others: object = {}) {
-  const engine = engineOf(place)
-  const services = { db: { ...service, volumes: ['/data'] }, api: { ...service, depends_on: ['db'] }, ...others }
-  place.write('compose.yaml', JSON.stringify({ services }))
-  engine.compose('up', '--detach')
-  const inside = (name: string, script: string) =>
-    engine.docker('exec', `${engine.project}-${name}-1`, 'sh', '-c', script)
-  inside('db', 'echo precious >/data/rows')
-  const list = (...words: string[]) =>
-    engine
-      .docker(
-        'ps',
-        ...words,
-        `--filter=label=com.docker.compose.project=${engine.project}`,
-        '--format={{.Label "com.docker.compose.service"}}',
-      )
-      .split('\n')
-      .toSorted()
-      .join(' ')
-  return {
-    ...engine,
-    ...programProject(place),
-    inside,
-    running: () => list(),
-    existing: () => list('--all'),
-    takeOver: () => place.done(['up', '--detach', '--yes', '--boot=false']),
-    [Symbol.dispose]: () => void engine.compose('down'),
-  }
-}
 
 test('after a takeover, the old logs and files are saved, and the commands of compose leave a working site', async () => {
   await using place = await Place.make()
@@ -182,33 +144,6 @@ test('`compose start` waits for a healthy dependency, a stop wins over a restart
   await expect.poll(() => Number(starts()[0])).toBe(before + 1)
 })
 
-test('a `compose start` that fails at a signer is completed, unless it names its services', async () => {
-  await using place = await Place.make()
-  using shop = startShop(place, {
-    signer: { ...service, volumes: ['/votes'] },
-    api: { ...service, depends_on: { signer: { condition: 'service_healthy' } } },
-    web: { ...service, depends_on: { api: { condition: 'service_healthy' } } },
-  })
-  await shop.takeOver()
-  const stopAll = async () => {
-    shop.compose('stop')
-    await expect.poll(async () => (await shop.windlass('status')).match(/^\s*\S+ +stopped/gm)?.length).toBe(4)
-  }
-  await stopAll()
-  expect(() => shop.compose('start')).toThrow('windlass-runs-this-service')
-  await expect.poll(() => shop.windlass('status')).toContain('is healthy')
-  expect(shop.running()).toBe('api db signer web')
-
-  await stopAll()
-  expect(() => shop.compose('start', 'signer')).toThrow('windlass-runs-this-service')
-  await expect.poll(() => shop.windlass('status')).toMatch(/signer(-0)? +(ready|running)/)
-  expect(shop.running()).toBe('signer')
-
-  await stopAll()
-  expect(() => shop.compose('up', '--detach')).toThrow('windlass-runs-this-service')
-  await expect.poll(shop.running).toBe('api db signer web')
-})
-
 test('a `compose start` that fails at a container without a health check in Docker is completed', async () => {
   await using place = await Place.make()
   const { docker, project } = engineOf(place)
@@ -225,16 +160,6 @@ test('a `compose start` that fails at a container without a health check in Dock
   compose('stop')
   expect(() => compose('start')).toThrow('has no healthcheck')
   await expect.poll(() => compose('ps', '--services', '--status=running')).toBe('api\ndb')
-})
-
-test('a signer that Docker has started is started again with all checks', async () => {
-  await using place = await Place.make()
-  using shop = startShop(place, {
-    signer: { ...service, command: ['sh', '-c', 'echo start >>/starts; exec sleep 600'] },
-  })
-  await shop.takeOver()
-  shop.docker('restart', `${shop.project}-signer-1`)
-  await expect.poll(() => shop.inside('signer', 'grep -c start /starts')).toBe('3')
 })
 
 test('a deploy restores the tag that a prune has taken, and refuses another PGDATA', async () => {
@@ -295,7 +220,7 @@ test('a service may drop a named volume only while that is empty', async () => {
   expect(await windlass('plan')).toMatch(/^1 .*api would have no volume at \/cache/s)
 })
 
-test('no rollback returns a service to the volume from which its data was moved', async () => {
+test('no rollback or deploy returns a service to the volume from which its data was moved', async () => {
   await using place = await Place.make()
   const { docker, project } = engineOf(place)
   const { windlass } = programProject(place)
@@ -318,6 +243,11 @@ test('no rollback returns a service to the volume from which its data was moved'
   expect(inDatabase('cat /data/rows')).toBe('copied')
   expect(await windlass('rollback --accept-new-data')).toMatch(/^0 /)
   expect(inDatabase('cat /data/rows')).toBe('old')
+
+  expect(await windlass('deploy')).toMatch(/^1 .*db would return to its earlier data.*--accept-new-data/s)
+  expect(inDatabase('cat /data/rows')).toBe('old')
+  await place.done(['deploy', '--accept-new-data'])
+  expect(inDatabase('cat /data/rows')).toBe('copied')
 })
 
 test('a rollback is refused for an edit that compose has applied, with advice that undoes it', async () => {
@@ -430,9 +360,10 @@ test.for([
     shop.moveTo(folder)
     const status = await shop.windlass('status')
     expect(status).toContain(`compose has replaced the containers of ${name}`)
+    expect(status).toMatch(/undone the mount of \S+second at \/data, add `--force-conflicts`.* up --detach/)
     expect(status).not.toContain('windlass start')
     expect(await shop.windlass(`start ${name}`)).toMatch(
-      /^1 .*compose has last run.*second at \/data.*`windlass up --detach`/s,
+      /^1 .*compose has last run.*second at \/data.*`windlass up --detach`.*up --detach --force-conflicts`/s,
     )
     if (folder === 'first')
       expect(await shop.windlass('deploy')).toMatch(/^1 .*would lose what it has written.*--force-conflicts/s)
@@ -441,6 +372,29 @@ test.for([
     expect(shop.rows()).toBe(folder)
   },
 )
+
+test('`--force-conflicts` undoes a move by compose while its container runs, and a move back by compose needs no consent', async () => {
+  await using place = await Place.make()
+  using shop = movableService(place, 'db')
+  const moveWithCompose = async (folder: string) => {
+    shop.moveTo(folder)
+    shop.compose('up', '--detach')
+    await expect.poll(() => shop.windlass('status')).toContain('run by compose')
+  }
+  shop.moveTo('first')
+  await shop.up()
+  await moveWithCompose('second')
+  shop.moveTo('first')
+  expect(await shop.windlass('up --detach --yes')).toMatch(/^1 .*--force-conflicts/s)
+  await shop.up('--force-conflicts')
+  expect(shop.rows()).toBe('first')
+
+  for (const folder of ['second', 'first']) {
+    await moveWithCompose(folder)
+    await shop.up()
+    expect(shop.rows()).toBe(folder)
+  }
+})
 
 test('a move of data that no supervisor has seen keeps `start` from the earlier folder', async () => {
   await using place = await Place.make()
@@ -513,38 +467,6 @@ test('an old container stays if no successor mounts its volume', async () => {
     /db-2-before-windlass-\w+ stays, because no successor mounts its volume/,
   )
   expect([shop.existing(), shop.inside('db', 'cat /data/rows')]).toEqual(['api db db', 'precious'])
-})
-
-test('`compose up` costs a signer one restart by Windlass, and ends no stop that Windlass has made', async () => {
-  await using place = await Place.make()
-  using shop = startShop(place, {
-    signer: { ...service, volumes: ['/votes'] },
-    web: { ...service, depends_on: ['signer'] },
-  })
-  await shop.takeOver()
-  expect(shop.existing()).toBe('api db signer signer web')
-  expect(() => shop.compose('up', '--detach')).toThrow('windlass-runs-this-service')
-  await expect.poll(shop.running).toBe('api db signer web')
-  expect(shop.inside('db', 'cat /data/rows')).toBe('precious')
-
-  const expectLastingStop = async () => {
-    await expect.poll(() => shop.windlass('status')).toMatch(/signer(-0)? +stopped/)
-    await place.done(['restart', 'web'])
-    expect(shop.running()).toBe('api db web')
-  }
-  shop.docker('stop', `${shop.project}-signer-1`)
-  shop.docker('rm', `${shop.project}-signer-1`)
-  await expectLastingStop()
-  await place.done(['stop', 'signer'])
-  expect(() => shop.compose('up', '--detach')).toThrow('windlass-runs-this-service')
-  await expectLastingStop()
-  await place.done(['start', 'signer'])
-  await shop.takeOver()
-  expect(shop.existing()).toBe('api db signer signer web')
-
-  shop.compose('stop', 'api')
-  await expect.poll(() => shop.windlass('status')).toContain('api-0 was stopped through Docker')
-  expect(shop.running()).toBe('db signer web')
 })
 
 test('the question of a takeover says what a reboot would do', async (context) => {

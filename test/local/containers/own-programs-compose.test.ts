@@ -494,7 +494,7 @@ test('after a takeover, a stop by compose lasts, and a signer never gets a secon
   const kept = compose('ps', '--quiet')
   docker('exec', kept, 'touch', '/data/rows', '/vote')
   expect((await place.done(['up', '--detach', '--yes'])).stderr).toContain('has written /vote outside its volumes')
-  expect(() => docker('start', kept)).toThrow('not found')
+  expect(() => docker('start', kept)).toThrow('No such container')
   expect((await oneOff()).stderr).toContain('`windlass stop signer-0` first')
 
   compose('stop', 'signer')
@@ -556,11 +556,18 @@ test('the kept container of a signer in the network of the host cannot start unt
   await using place = await Place.make(surroundings)
   const { docker, compose } = engineOf(place)
   const service = `${sleeper(node)}, network_mode: host`
-  place.write('compose.yaml', `services:\n  free: { ${service} }\n  limited: { ${service}, cpus: 0.7 }`)
+  const describe = (volumes: string) =>
+    place.write(
+      'compose.yaml',
+      `services:\n  free: { ${service}, volumes: [${volumes}] }\n  limited: { ${service}, volumes: [${volumes}], cpus: 0.7 }\nvolumes: { left: {} }`,
+    )
+  describe('"left:/left"')
   place.write('windlass.yaml', 'name: shop\ncomponents: { all: { kind: compose, signs: true } }')
   compose('up', '--detach')
   using _ = { [Symbol.dispose]: () => void compose('down') }
   const kept = ['free', 'limited'].map((name) => compose('ps', '--quiet', name))
+  // A container stays if no successor mounts its volume.
+  describe('')
   await place.done(['up', '--detach', '--yes'])
   for (const id of kept) expect(() => docker('start', id)).toThrow('cpu')
   expect((await place.done(['status'])).stdout).not.toContain('second instance')

@@ -81,7 +81,7 @@ export const watchReportSchema = z.object({
   timesMs: z.array(z.number()),
   /** Each has one value for each of `timesMs`; `null` where nothing was measured. */
   figures: z.array(z.object({ kind: z.enum(figureKinds), name: z.string(), values: z.array(z.number().nullable()) })),
-  /** Titles of the problems that are not over. */
+  /** Titles of the problems that are not over. A running watcher lists only those that it still sees. */
   open: z.array(z.string()),
   /** A watcher that does not run lists none. */
   alarms: z.array(alarmSchema).optional(),

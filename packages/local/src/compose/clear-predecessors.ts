@@ -6,7 +6,6 @@ import { type ContainerRuntime, commandRuntime } from '../processes/container-ru
 import { ownerLabel } from '../processes/containers.ts'
 import { originalHomeOf } from '../state/container-records.ts'
 import { readDesiredSets } from '../state/desired-set.ts'
-import { holdsNoKey } from '../state/start-rules.ts'
 import { type EngineContainer, listContainers, volumesOf } from './engine-containers.ts'
 import { isPlaceholder } from './leave-project.ts'
 import { foreignContainers, forgetPredecessor, isCopyOf, isRetired } from './predecessors.ts'
@@ -14,7 +13,7 @@ import { saveContainer, savedName } from './save-container.ts'
 
 /*
  * While a service has a kept container, compose sees two instances. It removes that of Windlass, and then fails to start the other.
- * So a kept container goes as soon as no failure can bring it back. That of a signer stays, because it must keep compose out.
+ * So a kept container goes as soon as no failure can bring it back. Reservations keep compose from starting a stopped signer.
  */
 
 interface KeptContainer {
@@ -51,10 +50,9 @@ export async function clearPredecessors(
 }
 
 function keptContainers(home: Home): readonly KeptContainer[] {
-  const replicas = readDesiredSets(home).flatMap(({ id, replicas }) =>
-    replicas.flatMap((replica) => {
-      const { container, dataDirectory } = replica.launch
-      if (!container?.compose || !holdsNoKey(home, id, replica) || originalHomeOf(dataDirectory)) return []
+  const replicas = readDesiredSets(home).flatMap(({ replicas }) =>
+    replicas.flatMap(({ launch: { container, dataDirectory } }) => {
+      if (!container?.compose || originalHomeOf(dataDirectory)) return []
       const { compose } = container
       const count = replicas.filter(({ launch }) => launch.container?.compose?.service === compose.service).length
       return { runtime: container.runtime, owner: container.owner, compose, count, dataDirectory }

@@ -1,4 +1,5 @@
 import { readFileSync, readlinkSync } from 'node:fs'
+import { basename } from 'node:path'
 import { isInside, realDirectory } from '../files/file-facts.ts'
 import { processIds, readProc } from '../processes/process-identity.ts'
 
@@ -28,8 +29,19 @@ export function parseComposeCommand(words: readonly string[]): Omit<ComposeComma
 const takesValue = /^(-[fp]|--(file|env-file|profile|project-name|project-directory|ansi|progress|parallel))$/
 const usualOption = /^(-d|--detach|--wait|--build|--no-build|--remove-orphans)$/
 
+/** Whether a command of compose with one of these verbs runs, and may mean the project in `directory`. */
+export function isComposeRunning(verbs: readonly string[], directory: string): boolean {
+  return runningComposeCommands().some(
+    ({ verb, words, directory: own }) =>
+      verbs.includes(verb) &&
+      (own === undefined ||
+        isInside(own, realDirectory(directory)) ||
+        words.some((word) => word.includes(basename(directory)))),
+  )
+}
+
 /** Lists the commands of compose that run on this machine. */
-export function runningComposeCommands(): readonly (ComposeCommand & { readonly words: readonly string[] })[] {
+function runningComposeCommands(): readonly (ComposeCommand & { readonly words: readonly string[] })[] {
   return processIds().flatMap((pid) => {
     const read = (file: string) => readProc(() => readFileSync(`/proc/${pid}/${file}`, 'utf8'))
     const words = read('comm') === 'docker-compose\n' ? (read('cmdline')?.split('\0').slice(1, -1) ?? []) : []

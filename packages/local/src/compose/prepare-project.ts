@@ -15,7 +15,7 @@ import type { HiddenValues } from '../state/hidden-values.ts'
 import { processSetOf } from '../state/render-desired.ts'
 import { readVolumeRecord } from './compose-volumes.ts'
 import { readMounted, refuseLostWrites } from './mounted-files.ts'
-import { forgetReplacement, haveSameMounts, recordedReplacement } from './replacement-record.ts'
+import { haveSameMounts, recordedReplacement } from './replacement-record.ts'
 import { findTakeover, refuseOtherFiles, type Takeover } from './takeover.ts'
 
 /** The containers of compose projects with their images and mounted files, by the names of their replicas. */
@@ -23,6 +23,8 @@ export interface PreparedProjects {
   readonly containers: ReadonlyMap<string, ComposeContainer>
   readonly mounted: readonly { readonly version: CodeVersion; readonly manifest: Manifest }[]
   readonly takeover: Takeover | undefined
+  /** The replicas whose files were read, and give them the mounts of the release. That undoes a replacement on other data. */
+  readonly sameMounts: readonly string[]
 }
 
 interface PrepareOptions {
@@ -46,23 +48,26 @@ export async function prepareProjects(options: PrepareOptions): Promise<Prepared
     processSetOf(resource).replicas.flatMap(({ name, compose }) => (compose ? [[name, compose] as const] : [])),
   )
   const [first] = described
-  if (first === undefined) return { containers: new Map(), mounted: [], takeover: undefined }
+  if (first === undefined) return { containers: new Map(), mounted: [], takeover: undefined, sameMounts: [] }
   const runtime = findContainerRuntime(`${first[1].service} is a container`)
   const running = new Map(
     readDesiredSets(home).flatMap(({ applied }) => applied.map(({ name, launch }) => [name, launch])),
   )
   const keptOf = (name: string, container: ComposeContainer) =>
     isRead(container) ? undefined : running.get(name)?.container?.compose
-  const read = described.filter(([name, container]) => !keptOf(name, container)).map(([, container]) => container)
+  const changing = described.filter(([name, container]) => !keptOf(name, container))
+  const read = changing.map(([, container]) => container)
+  const sameMounts = changing
+    .filter(([name, container]) => haveSameMounts(container, running.get(name)?.container?.compose))
+    .map(([name]) => name)
+  const takeoverOf = (containers: ReadonlyMap<string, ComposeContainer>) =>
+    findTakeover({ home, runtime, containers, values, returning: options.dropsWrites ? sameMounts : [] })
   // A refusal must not wait for a download.
-  const { replaced } = findTakeover({ home, runtime, containers: new Map(described), values })
+  if (!options.dropsWrites) for (const name of sameMounts) refuseEarlierData(home, name)
+  const { replaced } = takeoverOf(new Map(described))
   if (files.length > 0) refuseOtherFiles(replaced, files)
   if (!options.dropsWrites) {
-    const changing = described.filter(([name, container]) => !keptOf(name, container))
-    for (const [name, container] of changing) {
-      refuseRenamedProject(home, name, container)
-      if (haveSameMounts(container, running.get(name)?.container?.compose)) refuseEarlierData(home, name)
-    }
+    for (const [name, container] of changing) refuseRenamedProject(home, name, container)
     await refuseLostWrites(
       home,
       changing.map(([name]) => name),
@@ -83,12 +88,7 @@ export async function prepareProjects(options: PrepareOptions): Promise<Prepared
     containers.set(name, { ...container, imageId: kept ? kept.imageId : image?.id, health, content })
   }
   const complete = withFollowed(containers)
-  const takeover = findTakeover({ home, runtime, containers: complete, values })
-  // Files that describe the mounts of the release again are the way back from a replacement on other data.
-  for (const [name, container] of options.isPlanned ? [] : described)
-    if (isRead(container) && haveSameMounts(container, running.get(name)?.container?.compose))
-      forgetReplacement(join(home.data, name))
-  return { containers: complete, mounted, takeover }
+  return { containers: complete, mounted, takeover: takeoverOf(complete), sameMounts }
 }
 
 export function mountedVersion(replica: string, content: string | undefined): CodeVersion {

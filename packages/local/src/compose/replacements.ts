@@ -33,18 +33,23 @@ export function replacementAmong(
   return found.find(({ isRunning }) => isRunning) ?? found.find(({ otherData }) => otherData !== undefined)
 }
 
-/** Records the replacement of a stopped replica, while its container exists. */
-export function noteReplacement(home: Home, replica: DesiredReplica): void {
-  const replacement = replacementFinder(home)(replica)
+/** Records the replacement among the `copies` of a stopped replica, while its container exists. */
+export function noteReplacement(copies: readonly EngineContainer[], replica: DesiredReplica): void {
+  const replacement = copies.length > 0 ? ifReadable(() => replacementAmong(copies, replica)) : undefined
   if (replacement) ifReadable(() => recordReplacement(replica.launch.dataDirectory, replacement))
 }
 
 /** Returns a function that finds the replacement of a stopped replica. It asks the engine once for each project. */
 export function replacementFinder(home: Home): (replica: DesiredReplica) => Replacement | undefined {
+  const copiesOf = copyFinder(home)
+  return (replica) => ifReadable(() => replacementAmong(copiesOf(replica), replica))
+}
+
+/** Returns a function that lists the containers that compose has made for a replica. It asks the engine once for each project. */
+export function copyFinder(home: Home): (replica: DesiredReplica) => readonly EngineContainer[] {
   const projects = new Map<string, readonly EngineContainer[]>()
-  return (replica) => {
-    const { container } = replica.launch
-    if (container?.compose === undefined) return undefined
+  return ({ launch: { container } }) => {
+    if (container?.compose === undefined) return []
     const { runtime, compose } = container
     if (!projects.has(compose.project)) {
       // The containers of Windlass have no label with a directory.
@@ -53,7 +58,6 @@ export function replacementFinder(home: Home): (replica: DesiredReplica) => Repl
       const list = () => (askRuntime(runtime, words, answerMs) ? foreignContainers(home, runtime, compose.project) : [])
       projects.set(compose.project, ifReadable(list) ?? [])
     }
-    const copies = projects.get(compose.project)?.filter((found) => isCopyOf(found, compose, Number.POSITIVE_INFINITY))
-    return ifReadable(() => replacementAmong(copies ?? [], replica))
+    return projects.get(compose.project)?.filter((found) => isCopyOf(found, compose, Number.POSITIVE_INFINITY)) ?? []
   }
 }

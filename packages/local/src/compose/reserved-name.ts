@@ -3,8 +3,9 @@ import type { ComposeContainer } from '@windlass/interfaces/container-settings'
 import type { Home } from '../files/home.ts'
 import { askRuntimeLater } from '../processes/container-runtime.ts'
 import { type Container, ownerLabel } from '../processes/containers.ts'
-import type { DesiredReplica } from '../state/desired-set.ts'
-import { isStoppedForKey } from '../state/stops.ts'
+import { type DesiredReplica, readDesiredSets } from '../state/desired-set.ts'
+import { holdsNoKey } from '../state/start-rules.ts'
+import { isStopped, isStoppedOutside } from '../state/stops.ts'
 import { allowStart, blockStart } from './blocked-start.ts'
 import { readVolumeRecord } from './compose-volumes.ts'
 import { composeLabels } from './engine-containers.ts'
@@ -69,7 +70,7 @@ export async function reserveName(home: Home, replica: DesiredReplica): Promise<
 /** Without `lastVote`, a container may have files outside its mounts. So it stays, under another name and unable to start. */
 async function setAside({ runtime, name }: Container, id: string): Promise<void> {
   await blockStart(runtime, id)
-  await askRuntimeLater(runtime, ['rename', id, `${name}-with-copied-key`])
+  await askRuntimeLater(runtime, ['rename', id, `${name}-stopped-by-windlass`])
 }
 
 /** Lets a container that was set aside start again, under its own name. */
@@ -91,12 +92,18 @@ export async function reserveNameOnceFree(container: Container, signal: AbortSig
   while (reservation && !signal.aborted && !(await takeName(container, reservation.id))) await setTimeout(renameRetryMs)
 }
 
-/** A node is guarded if it has `lastVote`, and while it is stopped for the key of another. */
-function guardedNodeOf(home: Home, { name, launch, care }: DesiredReplica): GuardedNode | undefined {
-  const { container, dataDirectory } = launch
+/** A node is guarded if it has `lastVote`, and while Windlass has stopped it and it may sign: its key may run elsewhere by now. */
+function guardedNodeOf(home: Home, replica: DesiredReplica): GuardedNode | undefined {
+  const { container, dataDirectory } = replica.launch
   if (container?.compose === undefined) return undefined
-  if (care.lastVote === undefined && !isStoppedForKey(home, name)) return undefined
+  if (replica.care.lastVote === undefined && !isStoppedSigner(home, replica)) return undefined
   return { ...container, compose: container.compose, dataDirectory }
+}
+
+function isStoppedSigner(home: Home, replica: DesiredReplica): boolean {
+  if (!isStopped(home, replica.name) || isStoppedOutside(home, replica.name)) return false
+  const set = readDesiredSets(home).find(({ replicas }) => replicas.some(({ name }) => name === replica.name))
+  return set !== undefined && !holdsNoKey(home, set.id, replica)
 }
 
 async function takeName({ runtime, name }: Container, id: string): Promise<boolean> {

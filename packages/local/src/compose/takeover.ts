@@ -51,8 +51,10 @@ export function findTakeover(options: {
   /** The wanted containers, by replica name. */
   readonly containers: ReadonlyMap<string, ComposeContainer>
   readonly values: HiddenValues
+  /** The replicas that may return to the data of their release, and leave that of compose behind. */
+  readonly returning: readonly string[]
 }): Takeover {
-  const { home, runtime, containers, values } = options
+  const { home, runtime, containers, values, returning } = options
   const wanted = [...containers.values()]
   const foreign = foreignContainers(home, runtime)
   const running = foreign.filter((found) => !hasEnded(found))
@@ -66,7 +68,7 @@ export function findTakeover(options: {
   const predecessors = [...containers].flatMap(([replica, container]) => {
     const successor = { ...container, command: container.command.map((word) => values.reveal(word)) }
     const found = copiesOf(container).filter((one) => !isRetired(one))
-    for (const one of found) refuseOtherData(one, container)
+    if (!returning.includes(replica)) for (const one of found) refuseOtherData(one, container)
     refuseFixedPolicy(runtime, found)
     return found.length === 0 ? [] : [[replica, found.map((one) => predecessorOf(one, successor))] as const]
   })
@@ -242,9 +244,7 @@ export function describeTakeover(
     'Their volumes and mounted directories are reused. Files written outside these, and the old logs, are kept but not passed on.',
     ...replaced.flatMap((found) => leftFilesLines(found.Name, filesOutsideVolumes(runtime, found))),
     'From now on, use `windlass stop`, `start`, `deploy` and `exec --new` instead of the commands of compose.',
-    ...(runtime === 'podman'
-      ? ['With Podman, `compose stop` stops nothing, and `compose up` or `start` starts a second instance.']
-      : []),
+    ...(runtime === 'podman' ? ['With Podman, `compose stop` and `down` stop nothing, and `compose up` fails.'] : []),
   ]
   return { lines, needsConsent: true }
 }

@@ -1,12 +1,10 @@
-import { basename } from 'node:path'
 import type { ComposeContainer } from '@windlass/interfaces/container-settings'
-import { isInside, realDirectory } from '../files/file-facts.ts'
-import { runningComposeCommands } from './compose-commands.ts'
+import { isComposeRunning } from './compose-commands.ts'
 import type { EngineContainer } from './engine-containers.ts'
 import { keptSuffix } from './predecessors.ts'
 
 /*
- * `docker compose up` first replaces all containers, and then starts them. When it fails at one, as it must at a guarded signer,
+ * `docker compose up` first replaces all containers, and then starts them. When it fails at one, as it must at a stopped signer,
  * it leaves the others stopped, with replacements that have never run.
  */
 
@@ -23,10 +21,5 @@ export function isUnstarted({ State, Name }: EngineContainer): boolean {
 /** Whether compose may still start such a container, as when it waits for a health check or a job. */
 export function mayStillStart({ Created }: EngineContainer, { directory }: ComposeContainer): boolean {
   const ageMs = Date.now() - Date.parse(Created)
-  const startsProject = ({ words, directory: own }: ReturnType<typeof runningComposeCommands>[number]) =>
-    words.some((word) => word === 'up' || word === 'run') &&
-    (own === undefined ||
-      isInside(own, realDirectory(directory)) ||
-      words.some((one) => one.includes(basename(directory))))
-  return ageMs < startMs || (ageMs < longestWaitMs && runningComposeCommands().some(startsProject))
+  return ageMs < startMs || (ageMs < longestWaitMs && isComposeRunning(['up', 'run'], directory))
 }

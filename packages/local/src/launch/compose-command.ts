@@ -35,7 +35,7 @@ const mostLineLength = 60_000
 export async function composeProgram(
   start: ContainerStart,
   described: ComposeContainer,
-  { lastVote, holdsNoKey }: Pick<Care, 'lastVote'> & { readonly holdsNoKey: boolean },
+  { lastVote }: Pick<Care, 'lastVote'>,
 ): Promise<EngineClient> {
   const { home, container } = start
   const { runtime, owner = '' } = container
@@ -51,10 +51,8 @@ export async function composeProgram(
   removeContainer(container, 'for good')
   const labels: Record<string, string> = { [ownerLabel]: owner, [homeLabel]: home.root, [settingsLabel]: settings }
   // Compose sees only containers with these labels. Without them, `docker compose stop` would succeed and stop nothing.
-  if (runtime === 'docker')
-    Object.assign(labels, { [composeLabels.hash]: 'windlass', [composeLabels.isOneOff]: 'False' })
-  // Compose would remove the blocked container beside a signer that is up to date, and could start the signer from then on.
-  if (runtime === 'docker' && holdsNoKey) Object.assign(labels, upToDateLabels(home, described))
+  const seen = { [composeLabels.hash]: 'windlass', [composeLabels.isOneOff]: 'False' }
+  if (runtime === 'docker') Object.assign(labels, seen, upToDateLabels(home, described))
   // `run` would close the input of a container that wants it open. The last vote is read from the created container.
   const mustCreate = compose.options.includes('--interactive=true') || lastVote !== undefined
   const healthCheck = await healthCheckOptions(runtime, compose, prepared)

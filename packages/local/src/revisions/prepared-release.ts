@@ -1,4 +1,4 @@
-import { resolve } from 'node:path'
+import { join, resolve } from 'node:path'
 import type { Observation } from '@windlass/target/observation'
 import type { ProcessSet } from '@windlass/target/process-set'
 import type { Resource } from '@windlass/target/resource'
@@ -14,6 +14,7 @@ import { WrittenFiles } from '../code/written-files.ts'
 import { recordConfigHashes } from '../compose/config-hashes.ts'
 import { unrestorableMounts } from '../compose/mounted-files.ts'
 import { mountedVersion, type PreparedProjects, prepareProjects } from '../compose/prepare-project.ts'
+import { forgetReplacement } from '../compose/replacement-record.ts'
 import { mountedChanges } from '../compose/want-project.ts'
 import type { Home } from '../files/home.ts'
 import { setNameOf } from '../files/home.ts'
@@ -253,6 +254,7 @@ export async function storeRelease(home: Home, prepared: PreparedRelease): Promi
   const { code, projects, startRules, codeOptions } = prepared
   recordStartRules(home, startRules)
   recordConfigHashes(home, projects.containers, codeOptions.projects)
+  for (const name of projects.sameMounts) forgetReplacement(join(home.data, name))
   for (const { version, manifest } of [...code.values(), ...projects.mounted]) {
     const stored = readManifestAt(manifestPath(home, version))
     if (manifest && JSON.stringify(manifest) !== JSON.stringify(stored)) await storeCode(home, version, { manifest })

@@ -10,7 +10,7 @@ import { isStopped, recordStop } from '../state/stops.ts'
 import { followOutsideEnd, followOutsideStart } from './outside-stops.ts'
 import type { RunnerContext } from './runner-context.ts'
 
-const container = { runtime: 'docker', name: 'node', owner: 'owner', compose: {} }
+const container = { runtime: 'docker', name: 'node', owner: 'owner', compose: { directory: '/shop' } }
 const replica = { name: 'node-0', launch: { container }, care: { stopGraceMs: 1_000 } } as unknown as DesiredReplica
 
 /** Makes a home with a stand-in for Docker, which lists its calls in the file `calls` and then runs the script. */

@@ -1,4 +1,7 @@
 import { describeError } from '@windlass/errors/describe-error'
+import type { ComposeContainer } from '@windlass/interfaces/container-settings'
+import { isComposeRunning } from '../compose/compose-commands.ts'
+import { composeLabels } from '../compose/engine-containers.ts'
 import { reserveName, reserveNameOnceFree } from '../compose/reserved-name.ts'
 import { wasStartRefused } from '../compose/start-permit.ts'
 import type { Home } from '../files/home.ts'
@@ -53,7 +56,8 @@ export async function followOutsideEnd(
     if (running && (await adopt?.(running))) return 'restart'
     if (running) await drainJustStarted({ ...container, name: running }, stopGraceMs)
     // A restarted container that no longer runs has crashed, or a stop has followed.
-    if (running !== '' || !(await endsWithStop())) return events.includes('stop') ? 'restart' : undefined
+    const isStop = running ? await isTakenDown(container, container.compose) : running === '' && (await endsWithStop())
+    if (!isStop) return events.includes('stop') ? 'restart' : undefined
   }
   try {
     if (!isStopped(home, name)) recordStop(home, name, 'engine')
@@ -78,10 +82,21 @@ export async function followOutsideStart(
   const running = await runningIdOf(container)
   if (running && (await adopt?.(running))) return 'adopted'
   const isDrained = running && (await drainJustStarted({ ...container, name: running }, care.stopGraceMs))
-  if (isDrained && !isStoppedForKey(home, name)) endStopFromOutside(home, name)
+  if (isDrained && !isStoppedForKey(home, name) && !(await isTakenDown(container, container.compose)))
+    endStopFromOutside(home, name)
   // `docker container prune` removes the reservation.
   if (running === '') await reserveName(home, replica)
   return undefined
+}
+
+/**
+ * Whether `docker compose down` has come while Windlass stopped a container to start it again. Docker's events do not tell the two
+ * stops apart, but that command still runs, or has removed the container.
+ */
+async function isTakenDown({ runtime, owner }: Container, { directory }: ComposeContainer): Promise<boolean> {
+  if (isComposeRunning(['down'], directory)) return true
+  const filters = [`${ownerLabel}=${owner}`, composeLabels.project].map((label) => `--filter=label=${label}`)
+  return (await askRuntimeLater(runtime, ['ps', '--all', '--quiet', ...filters])) === ''
 }
 
 /** The ID is empty if the service does not run. Its name may belong to a reservation by now, or to a container of compose. */

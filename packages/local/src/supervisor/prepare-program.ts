@@ -7,7 +7,6 @@ import { restoreSharedLinks } from '../releases/shared-paths.ts'
 import { configFile } from '../state/config-file.ts'
 import type { DesiredReplica } from '../state/desired-set.ts'
 import { clearOutputs } from '../state/job-outputs.ts'
-import { holdsNoKey } from '../state/start-rules.ts'
 import type { Program, ProgramPlace } from './program-place.ts'
 import type { RunnerContext, SetFacts } from './runner-context.ts'
 
@@ -38,9 +37,6 @@ async function prepare(
   if (container === undefined) return place.open({ component: set.component, content, digest }, launch)
   const start = { home, launch, container, inherited: set.inherited }
   return container.compose
-    ? composeProgram(start, container.compose, {
-        lastVote: care.lastVote,
-        holdsNoKey: holdsNoKey(home, set.id, wanted),
-      })
+    ? composeProgram(start, container.compose, care)
     : containerProgram(start, networkNames(set, name), (event) => log(event, { replica: name }))
 }

@@ -20,11 +20,12 @@ export const replacedByCompose: Rule<ChangeFacts> = {
     if (affected.length === 0) return undefined
     const reasons = affected.map(({ name, replacement }) => replacementInWords(name, replacement))
     // `up` leaves a signer alone that a user has stopped through Windlass.
-    const mayStop = !isRollback && affected.every(({ replacement }) => replacement.otherData === undefined)
-    const otherwise = mayStop ? 'Or stop that container first.' : 'To go back, undo your edits of them first.'
-    return new CodedError('LOCAL_TAKEOVER_REFUSED', `Nothing was changed: ${reasons.join('; ')}.`, {
-      hint: `Run \`windlass up --detach\`, which takes over what the compose files describe. ${otherwise}`,
-    })
+    const hasOtherData = affected.some(({ replacement }) => replacement.otherData !== undefined)
+    const otherwise = isRollback ? 'To go back, undo your edits of them first.' : 'Or stop that container first.'
+    const hint = hasOtherData
+      ? 'If the compose files still have that mount, run `windlass up --detach`. To return to the earlier data, undo your edit and run `windlass up --detach --force-conflicts`.'
+      : `Run \`windlass up --detach\`, which takes over what the compose files describe. ${otherwise}`
+    return new CodedError('LOCAL_TAKEOVER_REFUSED', `Nothing was changed: ${reasons.join('; ')}.`, { hint })
   },
 }
 

@@ -41,7 +41,12 @@ async function watched() {
       await clock.sleep({ ms: watch.everyMs, signal })
     }
   }
-  return { messages, watchFor, alarms: () => watch.report(1).open }
+  return {
+    messages,
+    watchFor,
+    alarms: () => watch.report(1).alarms?.map(({ title }) => title),
+    open: () => watch.report(1).open,
+  }
 }
 
 test.each([true, false])(
@@ -68,11 +73,13 @@ test.each([
 })
 
 test('an alarm whose cause has ended says so until it closes', async () => {
-  const { alarms, watchFor } = await watched()
+  const { alarms, open, watchFor } = await watched()
   await watchFor(150, { missedShare: 1, isChanging: false })
   expect(alarms()).toEqual([expect.stringMatching(/^node-0 has missed/)])
+  expect(open()).toEqual(alarms())
   await watchFor(15, { missedShare: 0, isChanging: false })
   expect(alarms()).toEqual([expect.stringMatching(/^No longer seen: node-0 has missed/)])
+  expect(open()).toEqual([])
   await watchFor(60, { missedShare: 0, isChanging: false })
   expect(alarms()).toEqual([])
 })

@@ -72,6 +72,8 @@ export class Watch {
   readonly #syncs = new SyncProgress()
   readonly #misses = new LastingMisses()
   #restarts = new Map<string, { readonly restarts: number; readonly endedAtMs: number | undefined }>()
+  /** The ids of the open incidents whose cause has ended, or is in the hands of a command that may have repaired it. */
+  #unseen: ReadonlySet<string> = new Set()
   #latest: ReleaseSnapshot | undefined
   #actions: readonly Action[] = []
   #bootedByMs = 0
@@ -169,16 +171,21 @@ export class Watch {
       ({ component, urgency }) => urgency === 'urgent' || !isChanged(component),
     )
     const troubles = [...unexcused, ...this.#misses.follow(snapshot, words)]
+    const hidden = hiddenTroubles(snapshot, troubles)
     const changes = followIncidents(this.state.incidents, {
       atMs,
       troubles,
-      hidden: hiddenTroubles(snapshot, troubles),
+      hidden,
       isSuppressed: (component) => gaps.length > 0 || isChanged(component),
       uses,
       afterMs,
       everyMs: this.everyMs,
       newId: () => this.#newId(),
     })
+    const unseen = this.state.incidents.open.filter(
+      ({ members }) => !members.some(({ key }) => hidden.has(key) || troubles.some((one) => one.key === key)),
+    )
+    if (gaps.length === 0) this.#unseen = new Set(unseen.map(({ id }) => id))
     const due = this.#acknowledgements.unacknowledged(changes, { atMs, troubles })
     const held = changes.filter((change) => !due.some(({ incident }) => incident === change.incident))
     for (const change of held) this.record(messageOf(change, snapshot))
@@ -207,7 +214,8 @@ export class Watch {
       ...[...this.#found.values()].flatMap((found) => found.notes),
     ]
     const nowMs = this.#options.nowMs()
-    return { ...reportOf(this, nowMs, hours), alarms: [...this.#acknowledgements.alarms(nowMs)], notes }
+    const open = this.state.incidents.open.filter(({ id }) => !this.#unseen.has(id)).map(presentTitle)
+    return { ...reportOf(this, nowMs, hours), open, alarms: [...this.#acknowledgements.alarms(nowMs)], notes }
   }
 
   /**

@@ -1,8 +1,6 @@
 import { mountedAnonymous } from '../../compose/compose-volumes.ts'
 import { type EngineContainer, hasEnded, volumesOf } from '../../compose/engine-containers.ts'
-import { foreignContainers, isCopyOf } from '../../compose/predecessors.ts'
 import { isUnstarted, mayStillStart } from '../../compose/unstarted-copies.ts'
-import { ifReadable } from '../../files/file-facts.ts'
 import type { Home } from '../../files/home.ts'
 import { askRuntime, commandRuntime } from '../../processes/container-runtime.ts'
 import { drainContainer } from '../../processes/containers.ts'
@@ -13,17 +11,23 @@ import { endStopFromOutside, stoppedOutsideAtMs } from '../../state/stops.ts'
 /** Compose creates a replacement before it stops the old container, which may take this long beyond its grace period. */
 const replacementMs = 30_000
 
+interface StoppedReplica {
+  /** The id of its set. */
+  readonly id: string
+  readonly wanted: DesiredReplica
+  /** The containers that compose has made for it. */
+  readonly copies: readonly EngineContainer[]
+}
+
 /**
  * Ends the stop of a replica whose container compose has stopped only to replace it, if the replacement cannot serve: compose has
  * given up before starting it, or has left out its anonymous volumes, as `docker compose run` does.
  */
-export async function undoFailedReplacement(home: Home, id: string, wanted: DesiredReplica): Promise<void> {
+export async function undoFailedReplacement(home: Home, { id, wanted, copies }: StoppedReplica): Promise<void> {
   const { container, dataDirectory } = wanted.launch
   const stoppedAtMs = stoppedOutsideAtMs(home, wanted.name)
   if (container?.compose === undefined || stoppedAtMs === undefined || !holdsNoKey(home, id, wanted)) return
   const { runtime, compose } = container
-  const foreign = ifReadable(() => foreignContainers(home, runtime, compose.project)) ?? []
-  const copies = foreign.filter((found) => isCopyOf(found, compose, Number.POSITIVE_INFINITY))
   const recent = copies.filter(({ Created }) => Date.parse(Created) > stoppedAtMs - compose.stopGraceMs - replacementMs)
   // `docker compose down --volumes` leaves nothing to return to.
   const exists = (volume: string) => askRuntime(runtime, ['volume', 'inspect', volume]) !== undefined

@@ -1,8 +1,7 @@
-import { noteReplacement } from '../../compose/replacements.ts'
+import { copyFinder, noteReplacement } from '../../compose/replacements.ts'
 import { isStopped } from '../../state/stops.ts'
 import type { Adopt } from '../outside-stops.ts'
 import type { RunnerContext, SetFacts, StartObstacle } from '../runner-context.ts'
-import { followBlockedStart } from './blocked-signer.ts'
 import { endPredecessors } from './compose-obstacle.ts'
 import { undoFailedReplacement } from './failed-replacement.ts'
 import { completeFailedStart } from './failed-start.ts'
@@ -18,10 +17,10 @@ export async function findFirstObstacle(
 ): Promise<StartObstacle | undefined> {
   const { home, running, powerCut } = context
   const { set, wanted } = start
-  if (isStopped(home, wanted.name)) noteReplacement(home, wanted)
+  const copies = isStopped(home, wanted.name) ? copyFinder(home)(wanted) : []
+  noteReplacement(copies, wanted)
   completeFailedStart(context, set, wanted)
-  await undoFailedReplacement(home, set.id, wanted)
-  await followBlockedStart(home, set.id, wanted)
+  await undoFailedReplacement(home, { id: set.id, wanted, copies })
   return (
     (await findHold(home, wanted, { ignoresStop: isManual, adopt })) ??
     findGuardObstacle(home, set.id, wanted) ??

@@ -33,6 +33,7 @@ export function outsideStopFindings(snapshot: ReleaseSnapshot): readonly Finding
   if (replaced.length === 0) return ofStops
 
   const outages = closedPorts.map(({ replica, address }) => `nothing listens on ${address} of ${replica}`)
+  const remedy = takeoverRemedy(replaced.flatMap(({ replacement }) => replacement.otherData ?? []))
   const replacement = findingFor('replaced-by-compose', {
     state: outages.length > 0 ? 'unhealthy' : undefined,
     facts: [replacementText(replaced), ...outages].join('; '),
@@ -40,6 +41,16 @@ export function outsideStopFindings(snapshot: ReleaseSnapshot): readonly Finding
     suspects: [],
   })
   // `up` also starts what compose has only stopped.
-  const remedy = [{ what: 'Take all containers over again.', command: commandOf('up', '--detach') }]
-  return [...ofStops.map((finding) => ({ ...finding, remedy })), replacement]
+  return [...ofStops.map((finding) => ({ ...finding, remedy })), { ...replacement, remedy }]
+}
+
+/** Compose may have run services on `otherData`. Whether the files still mount that decides which command works. */
+function takeoverRemedy(otherData: readonly string[]): Finding['remedy'] {
+  const undo = ` (if you have undone the mount of ${otherData.join(' and ')}, add \`--force-conflicts\` to return to the earlier data)`
+  return [
+    {
+      what: `Take all containers over again${otherData.length > 0 ? undo : ''}.`,
+      command: commandOf('up', '--detach'),
+    },
+  ]
 }

@@ -81,9 +81,11 @@ export async function gatherFacts(
 
   const isExempt = isRollback || dueUpgrade !== undefined
   const dataMoves = findDataMoves(asSeen, rendered)
+  // Only a move needs the releases before the last good one.
+  const past = dataMoves.length > 0 ? await readHistory({ records: target.records, signal, known: releases }) : stored
   const emptyStarts = [
     ...findEmptyStarts(asSeen, wanted).map((start) => (isExempt ? asWarning(start) : start)),
-    ...(isRollback ? findStaleStarts(asSeen, dataMoves) : []),
+    ...findStaleStarts(asSeen, dataMoves, { isRollback, history: past.releases }),
   ]
   const chains = once(() => observeChains({ target, clock, signal, rendered, observation }))
   // Chains may already follow the rules of a later, unfinished release instead of those of the current one.
