@@ -86,6 +86,18 @@ stringData: { TOKEN: "token-{{ .Values.status }}" }
   expect(await mode()).toBe('201')
 })
 
+test('a failed deploy also takes back the version of a cancelled one', async () => {
+  const { place, field, statuses } = await adoptedChart(1, hasty)
+  const deployOf = (status: number) => ['deploy', '--component', 'shop', '--set', `status=${status}`]
+  const cancelled = place.start([...deployOf(201), '--observe', '600'])
+  await expect.poll(statuses).toEqual(['201'])
+  await expect.poll(() => field('.spec.template.spec.containers[0].env[1].value')).toBe('201')
+  cancelled.signal('SIGTERM')
+  await cancelled.ended
+  await place.ends(3, ...deployOf(500), '--observe', '1')
+  await expect.poll(statuses).toEqual(['200'])
+})
+
 test('a quota with room for one extra pod lets a test pod and its successor run in turn', async () => {
   const { place, run, statuses } = await adoptedChart(2, hasty)
   await run('create', 'quota', 'pods', '--hard=pods=3')

@@ -6,6 +6,7 @@ import { planRelease } from '../../plan/release/plan-release.ts'
 import { removalPhase } from '../../plan/release/plan-removal.ts'
 import { withPossibleNeeds } from '../../plan/release/resource-order.ts'
 import { isFormerPolicy } from '../../plan/transition/former-policies.ts'
+import { workloadsOf } from '../../plan/workloads.ts'
 import {
   adoptedIn,
   appliedRelease,
@@ -81,7 +82,7 @@ export function stoppedFallback(
  * revision of it serves now.
  */
 function restores({ rendered, status }: Release, { id, replicas }: ObservedResource): boolean {
-  if (status === 'deployed' && rendered.workloads.some(({ resource }) => resource === id)) return true
+  if (status === 'deployed' && workloadsOf(rendered).some(({ resource }) => resource === id)) return true
   const recorded = rendered.resources.find((resource) => resource.id === id)
   const serving = servingRevisions({ replicas })
   return recorded !== undefined && (serving.size === 0 || serving.has(recorded.digest))
