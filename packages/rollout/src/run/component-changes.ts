@@ -34,7 +34,10 @@ export function componentChanges({ operations, rendered, keptStops = [] }: Runna
     const isBeside = takesTurns && workload?.replicas === 1
     const hasOutage =
       isReplaced && !keepsRunning && !isBeside && changes.some((one) => replacesAllProcesses(one, rendered))
-    const isHandedBack = changes.every((one) => one.kind === 'remove' && one.givesBack) || undefined
+    // Objects that only Windlass needs, such as the record of `--set`, are deleted beside those that it hands back.
+    const removals = changes.filter((one) => one.kind === 'remove')
+    const isHandedBack =
+      (removals.length === changes.length && removals.some(({ givesBack }) => givesBack)) || undefined
     return {
       component,
       replicas: chosenReplicas(changes, rendered),
