@@ -1,3 +1,4 @@
+import { compareSync } from 'bcryptjs'
 import { expect, test } from 'vitest'
 import { adoptedChart } from './harness/stacks/adopted-chart.ts'
 
@@ -83,6 +84,22 @@ test('a release passes beside an autoscaler, keeps a hot fix, and records its --
   await place.ends(0, 'rollback', '1')
   expect(await field('..env[*].value')).toBe('8080 200')
   expect((await place.ends(0, 'plan')).stderr).not.toContain('earlier --set')
+})
+
+test('the hash of a password stays through the adoption, and changes with the password', async () => {
+  const moreTemplates = `---
+apiVersion: v1
+kind: Secret
+metadata: { name: login }
+data: { users: {{ htpasswd "ci" (default "first" .Values.password) | b64enc }} }
+`
+  const settings = { values: { password: 'first' } }
+  const { place, run } = await adoptedChart(1, { settings, moreTemplates })
+  const hash = async () => atob(await run('get', 'secret/login', '--output=jsonpath={.data.users}')).slice('ci:'.length)
+  expect((await place.ends(0, 'plan')).stdout).toMatch(/nothing to do/i)
+  await place.ends(0, 'deploy', '--set', 'password=sec\\,ond')
+  expect(compareSync('sec,ond', await hash())).toBe(true)
+  expect((await place.ends(0, 'plan', '--reuse-values')).stdout).toMatch(/nothing to do/i)
 })
 
 test('a Service with an unused port is verified, and `down --leave` hands an autoscaler back', async () => {

@@ -16,7 +16,8 @@ export function randomObjects([rendered, again]: Renderings): readonly ChartObje
   return rendered.objects.filter((one) => randomValuesOf(one, counterpartIn(again.objects, one)).length > 0)
 }
 
-function randomValuesOf(one: ChartObject, other: ChartObject | undefined) {
+/** Lists the keys of a Secret or ConfigMap whose values differ in another rendering. */
+export function randomValuesOf(one: ChartObject, other: ChartObject | undefined) {
   if (other === undefined || !valueKinds.includes(one.kind)) return []
   return valueFields.flatMap((field) =>
     Object.entries(recordAt(one, [field]))
@@ -48,8 +49,7 @@ export function withKeptValues(
         .find((text) => text !== undefined)
       if (kept === undefined) throw refuse(one, key)
       replaced.push(...replacedParts(first, second, kept), ...replacedParts(second, first, kept))
-      const value = Buffer.from(kept, 'latin1').toString(encodingOf(one, field))
-      for (const object of [one, other]) Object.assign(recordAt(object, [field]), { [key]: value })
+      for (const object of [one, other]) setBytes(object, { field, key }, kept)
     }
   }
   for (const object of [...ones.objects, ...others.objects]) replaceInValues(object, replaced)
@@ -62,11 +62,9 @@ function replaceInValues(object: ChartObject, replaced: readonly Replacement[]):
   if (!valueKinds.includes(object.kind)) return
   for (const field of valueFields)
     for (const [key, value] of Object.entries(recordAt(object, [field]))) {
-      const encoding = encodingOf(object, field)
-      const bytes = Buffer.from(String(value), encoding).toString('latin1')
+      const bytes = Buffer.from(String(value), encodingOf(object, field)).toString('latin1')
       const text = replaced.reduce((before, [random, kept]) => before.replaceAll(random, () => kept), bytes)
-      if (text !== bytes)
-        Object.assign(recordAt(object, [field]), { [key]: Buffer.from(text, 'latin1').toString(encoding) })
+      if (text !== bytes) setBytes(object, { field, key }, text)
     }
 }
 
@@ -75,8 +73,18 @@ function encodingOf({ kind }: ChartObject, field: string): BufferEncoding {
 }
 
 /** The value of a key with one character for each byte, since it need not be text. */
-function bytesOf(object: ChartObject | undefined, key: string): string | undefined {
+export function bytesOf(object: ChartObject | undefined, key: string): string | undefined {
   const field = valueFields.findLast((one) => typeof recordAt(object, [one])[key] === 'string')
   if (object === undefined || field === undefined) return undefined
   return Buffer.from(String(recordAt(object, [field])[key]), encodingOf(object, field)).toString('latin1')
+}
+
+/** The inverse of {@link bytesOf}. */
+export function setBytes(
+  object: ChartObject | undefined,
+  { field, key }: { readonly field: string; readonly key: string },
+  bytes: string,
+): void {
+  if (object === undefined) return
+  Object.assign(recordAt(object, [field]), { [key]: Buffer.from(bytes, 'latin1').toString(encodingOf(object, field)) })
 }

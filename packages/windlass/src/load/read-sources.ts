@@ -84,10 +84,11 @@ async function readChart(
 ): Promise<Component> {
   const { stack, name, component, before } = described
   const { cluster, valueFlags = {}, warn, say, signal } = options
+  const fileValues = await readFileValues(component, signal)
   const { record, notes, warnings } = chooseSetValues({
     chart: name,
     earlier: { secret: recording?.objects.find(isSetValuesSecret), values: recording?.values },
-    present: { values: component.values, merged: await readFileValues(component, signal) },
+    present: { values: component.values, merged: fileValues },
     flags: valueFlags,
     demandsChoice: options.demandsValueChoice,
   })
@@ -97,6 +98,7 @@ async function readChart(
     ...described,
     before: before && { ...before, objects: before.objects.filter((object) => !isSetValuesSecret(object)) },
     setValues: record?.values,
+    fileValues,
     existing: cluster?.existing,
     warn,
     signal,

@@ -16,12 +16,13 @@ import {
 import { doubtfulValues } from '@windlass/render/doubtful-values'
 import { type Renderings, randomObjects, withKeptValues } from '@windlass/render/kept-values'
 import { namespaceOf } from '@windlass/render/object/context'
+import { withChosenHashes } from '@windlass/render/password-hashes'
 import { asStored, isSecret, withoutNulls } from '@windlass/render/source-objects'
 import type { ComponentOf } from '@windlass/stack/component'
 import { rulesOf } from '@windlass/stack/namespace-rules'
 import { recordAt, valueAt } from '@windlass/stack/path'
 import type { Stack } from '@windlass/stack/stack'
-import { helmArguments, type SetValues } from './set-assignments.ts'
+import { assignedText, assignmentsOf, helmArguments, type SetValues } from './set-assignments.ts'
 
 /** Without a cluster, charts are rendered for the newest version that Windlass was tested with. */
 export const usualCapabilities: Capabilities = { version: 'v1.35.0', apiVersions: [] }
@@ -36,6 +37,8 @@ export interface ChartOptions {
   /** The chart in the former release. */
   readonly before: ChartWithObjects | undefined
   readonly setValues?: SetValues | undefined
+  /** The merged `valuesFiles` and `values`. */
+  readonly fileValues: unknown
   readonly capabilities: Capabilities | undefined
   readonly existing: ClusterTarget['existing'] | undefined
   readonly warn?: ((warnings: readonly string[]) => void) | undefined
@@ -64,7 +67,11 @@ export async function renderChart(options: ChartOptions): Promise<ChartWithObjec
   const isAdoption =
     helm !== undefined || running.some(({ object, isForeign }) => isForeign && workloadKinds.has(object.kind))
   const live = running.map(({ object }) => object as unknown as ChartObject)
-  const [rendered, again] = withKeptValues(renderings, [live], lostRandomPart(options.name))
+  const [rendered, again] = withKeptValues(
+    withChosenHashes(renderings, [live], chosenValues(options)),
+    [live],
+    lostRandomPart(options.name),
+  )
   const objects = withRunningValues(rendered.objects, again.objects, live)
   return {
     ...chart,
@@ -87,12 +94,17 @@ async function renderUpdate(options: ChartOptions, before: ChartWithObjects): Pr
   const live = ((await existing?.counterparts(random, signal)) ?? []).map(
     ({ object }) => object as unknown as ChartObject,
   )
-  const updated = updatedChart(...withKeptValues(renderings, [live, former], lostRandomPart(name)), former)
-  options.warn?.(doubtfulValues(renderings, former))
+  const hashed = withChosenHashes(renderings, [live, former], chosenValues(options))
+  const updated = updatedChart(...withKeptValues(hashed, [live, former], lostRandomPart(name)), former)
+  options.warn?.(doubtfulValues(hashed, former))
   const isInstalled = updated === former && former.some(isInstallHook) && (await hasOnlyDataLeft(options, former))
   const objects = isInstalled ? former.filter((object) => !isInstallHook(object)) : updated
   // Unchanged objects stay as stored, because marking Secrets as generated must not cause a release by itself.
   return { ...chart, objects: objects === former ? stored : withGeneratedMarked(objects, random) }
+}
+
+function chosenValues({ fileValues, setValues = { set: [], setString: [] } }: ChartOptions): unknown {
+  return [Object.fromEntries(assignmentsOf(setValues).map((one) => [one.key, assignedText(one)])), fileValues]
 }
 
 /** Whether `down` has removed the workloads of a chart and kept a volume, which its install hooks have set up already. */

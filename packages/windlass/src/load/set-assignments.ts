@@ -38,6 +38,11 @@ export function assignmentsOf(values: SetArguments): Assignment[] {
   )
 }
 
+/** Returns the value of an assignment, without its escapes. */
+export function assignedText({ key, text }: Assignment): string {
+  return text.slice(key.length + 1).replaceAll(/\\(.)/gs, '$1')
+}
+
 export function argumentsOf(assignments: readonly Assignment[]): SetValues {
   const textsOf = (flag: keyof SetValues) => assignments.filter((one) => one.flag === flag).map(({ text }) => text)
   return { set: textsOf('set'), setString: textsOf('setString') }
