@@ -1,4 +1,4 @@
-import { copyFileSync, existsSync, mkdirSync, statSync, utimesSync } from 'node:fs'
+import { copyFileSync, existsSync, globSync, mkdirSync, statSync, utimesSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
 import { deleteOwn } from '@windlass/data/own-files'
 import { CodedError } from '@windlass/errors/coded-error'
@@ -13,7 +13,6 @@ import {
 import { readFileIfPresent, syncDirectory, writeFileAtomic } from './atomic-file.ts'
 import { type Home, homeAt } from './home.ts'
 import { parserWithMemory } from './json-document.ts'
-import { matchingPaths } from './matching-paths.ts'
 
 /** The name is a path in the home. */
 interface FileDefinition<Value> extends RecordDefinition<Value> {
@@ -63,8 +62,8 @@ class RecordFile<Value> {
   /** Lists the files of this kind, including missing ones whose spare stands in. */
   pathsIn(home: Home): readonly string[] {
     const { name, spare } = this.definition
-    const present = matchingPaths(home.root, name).filter((path) => !isProgramData(home, path))
-    const spares = spare === 'if-damaged-or-missing' ? matchingPaths(sparesOf(home), encodeURIComponent(name)) : []
+    const present = globSync(name, { cwd: home.root }).filter((path) => !isProgramData(home, path))
+    const spares = spare === 'if-damaged-or-missing' ? globSync(encodeURIComponent(name), { cwd: sparesOf(home) }) : []
     return [...new Set([...present, ...spares.map(decodeURIComponent)])].map((path) => join(home.root, path))
   }
 
