@@ -1,4 +1,5 @@
 import { beforeEach, expect, test } from 'vitest'
+import { nodeChain, nodeProgram, validatorKey } from '../../audit/programs.ts'
 import { service, startShop } from '../../support/harness/compose-shop.ts'
 import { requireCompose } from '../../support/harness/docker-engine.ts'
 import { Place } from '../../support/harness/place.ts'
@@ -80,11 +81,50 @@ test('a `compose start` that fails at a stopped signer is completed, unless it n
   await expect.poll(shop.running).toBe('api db web')
 })
 
-test('a signer that Docker has started is started again with all checks', async () => {
+test.for(['stop', 'down'])('a signer stays stopped if `compose %s` follows a restart at once', async (habit) => {
   await using place = await Place.make()
-  using shop = startShop(place, {
-    signer: { ...service, command: ['sh', '-c', 'echo start >>/starts; exec sleep 600'] },
-  })
+  const command = ['sh', '-c', 'echo start >>/votes/starts; exec sleep 600']
+  using shop = startShop(place, { signer: { ...service, command, volumes: ['./votes:/votes'] } })
+  await shop.takeOver()
+  shop.compose('restart', 'signer')
+  await expect.poll(() => shop.windlass('status')).toContain('is healthy')
+  shop.compose('restart', 'signer')
+  shop.compose(habit, 'signer')
+  await expect.poll(() => shop.windlass('status')).toContain('signer-0 was stopped through Docker')
+  // Compose, the takeover and the two restarts have each started it once.
+  expect([shop.running(), place.read('votes/starts')]).toEqual(['api db', 'start\n'.repeat(4)])
+})
+
+test('`windlass stop` also stops the container by which compose has replaced a signer', async () => {
+  await using place = await Place.make()
+  using shop = startShop(place, withSigner)
+  await shop.takeOver()
+  const edited = JSON.parse(place.read('compose.yaml'))
+  edited.services.signer.environment = { VERSION: '2' }
+  place.write('compose.yaml', JSON.stringify(edited))
+  shop.compose('up', '--detach', 'signer')
+  await expect.poll(() => shop.windlass('status')).toContain('compose has replaced the containers of signer')
+  expect((await place.done(['stop', 'signer'])).stdout).not.toContain('outside Windlass')
+  expect(shop.running()).toBe('api db web')
+  await shop.takeOver()
+  expect(shop.running()).toBe('api db web')
+  await place.done(['start', 'signer'])
+  expect(shop.inside('signer', 'echo $VERSION')).toBe('2')
+})
+
+/** Starts a shop with a validator whose key is checked at each start. `script` runs before its node. */
+function startValidator(place: Place, script: string) {
+  const command = ['sh', '-c', `${script}; node --eval "$$0" & wait`, nodeProgram]
+  place.write('signer/key', validatorKey)
+  const facts = { ...nodeChain.facts, signers: { get: '/{height}', value: 'key' } }
+  const chains = { signer: { ...nodeChain, facts, lastVote: false, services: ['signer'], signs: true } }
+  place.write('windlass.yaml', JSON.stringify({ name: 'shop', components: { all: { kind: 'compose', chains } } }))
+  return startShop(place, { signer: { ...service, command, volumes: ['./signer:/data'] } })
+}
+
+test('a validator that Docker has started is started again with all checks', async () => {
+  await using place = await Place.make()
+  using shop = startValidator(place, 'echo start >>/starts')
   await shop.takeOver()
   shop.docker('restart', `${shop.project}-signer-1`)
   await expect.poll(() => shop.inside('signer', 'grep -c start /starts')).toBe('3')
@@ -94,15 +134,14 @@ test.for(['restart', 'start'])(
   '`compose down` wins over the checked start that follows `compose %s`',
   async (habit) => {
     await using place = await Place.make()
-    const script = 'trap "touch /votes/stopping; sleep 4; exit" TERM; rm -f /votes/stopping; sleep 600 & wait'
-    using shop = startShop(place, { signer: { ...service, command: ['sh', '-c', script], volumes: ['/votes'] } })
+    using shop = startValidator(place, 'trap "touch /data/stopping; sleep 4; exit" TERM; rm -f /data/stopping')
     await shop.takeOver()
     if (habit === 'start') {
       shop.compose('stop', 'signer')
       await expect.poll(() => shop.windlass('status')).toContain('signer-0 was stopped through Docker')
     }
     shop.compose(habit, 'signer')
-    await expect.poll(() => shop.inside('signer', 'ls /votes'), { interval: 100 }).toBe('stopping')
+    await expect.poll(() => shop.inside('signer', 'ls /data'), { interval: 100 }).toContain('stopping')
     shop.compose('down')
     await expect.poll(() => shop.windlass('status')).toContain('signer-0 was stopped through Docker')
     await shop.takeOver()

@@ -4,7 +4,9 @@ import { askRuntimeLater } from '../processes/container-runtime.ts'
 import type { DesiredReplica } from '../state/desired-set.ts'
 import { pauseOf } from '../state/pauses.ts'
 import { holdsNoKey } from '../state/start-rules.ts'
+import { isStoppedForKey } from '../state/stops.ts'
 import { endPredecessors } from './guards/compose-obstacle.ts'
+import { mayVote } from './guards/key-check-program.ts'
 import { findStartObstacle } from './guards/start-obstacle.ts'
 import type { ProcessHandle } from './run.ts'
 import { startProcess } from './run-process.ts'
@@ -20,7 +22,10 @@ export interface Adoptable {
   readonly startedAtMs: number
 }
 
-/** Accepts the container `id` of a service if it cannot sign, and if the supervisor would have started the same one. */
+/**
+ * Accepts the container `id` of a service if the supervisor would have started the same one, and has no key to check first. A
+ * restart leaves a gap in which `docker compose stop` finds nothing to stop.
+ */
 export async function findAdoptable(
   { home, running }: RunnerContext,
   { id, wanted, set }: Omit<Adoptable, 'startedAtMs'>,
@@ -29,7 +34,8 @@ export async function findAdoptable(
   const { container } = launch
   if (container?.compose === undefined || container.runtime !== 'docker') return undefined
   if (care.restart.policy !== 'always' || care.schedule !== undefined) return undefined
-  if (!holdsNoKey(home, set.id, wanted) || pauseOf(home, name) !== undefined) return undefined
+  const hasKeyCheck = care.lastVote !== undefined || mayVote(home, set.id) || isStoppedForKey(home, name)
+  if ((hasKeyCheck && !holdsNoKey(home, set.id, wanted)) || pauseOf(home, name) !== undefined) return undefined
   // The container itself holds its ports.
   const withoutPorts = { ...wanted, launch: { ...launch, ports: {} } }
   const obstacle =

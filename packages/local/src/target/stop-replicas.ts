@@ -27,7 +27,7 @@ export async function stopReplicas(context: Context, choice: ReplicasToStop): Pr
   for (const { name } of replicas) markStopped(context.home, name, choice)
   // A restart ends the process, and the record keeps its successor from starting.
   await restart(context, choice, replicas)
-  if (choice.guardsKey) for (const replica of replicas) await stopInstancesOfCompose(context.home, replica)
+  for (const replica of replicas) await stopInstancesOfCompose(context.home, replica)
 }
 
 function markStopped(home: Home, replica: string, { guardsKey }: ReplicasToStop): void {
@@ -45,7 +45,7 @@ async function stopUndescribed(home: Home, choice: ReplicasToStop): Promise<void
   }
 }
 
-/** The key may have been reported by a container that compose runs in the place of the replica. */
+/** Whoever stops a replica also means the container that compose runs in its place. */
 async function stopInstancesOfCompose(home: Home, { launch: { container }, care }: DesiredReplica): Promise<void> {
   if (container?.compose === undefined) return
   const { runtime, compose } = container

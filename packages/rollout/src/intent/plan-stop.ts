@@ -41,7 +41,9 @@ export function planStop(options: RestartOptions): RunnablePlan {
   refuseSeveralChains(stoppable)
   for (const { resource, workload, observed, choices } of stoppable.toReversed()) {
     // To stop what Docker or the vote guard has stopped confirms that stop.
-    const confirmed = observed.stopped?.filter((replica) => !replica.isStoppedOutside && !isHeldForVotes(replica))
+    const confirmed = observed.stopped?.filter(
+      (replica) => !replica.isStoppedOutside && !isHeldForVotes(replica) && !replica.replacement?.isRunning,
+    )
     const isScheduled = scheduleOf(rendered, resource.id) !== undefined
     const members = isScheduled
       ? [replicaOfJob(observed)]
