@@ -103,6 +103,12 @@ test('a chart among several is deployed and rolled back alone, also beside a can
   await place.ends(0, 'rollback', '--component', 'shop')
   expect(await versions()).toBe('1 1')
   expect(await kubectl(place.namespace, 'get', 'deployment/shop', '-o', 'jsonpath={.spec.replicas}')).toBe('1')
+
+  await kubectl(place.namespace, 'rollout', 'undo', 'deployment/shop')
+  await kubectl(place.namespace, 'rollout', 'status', 'deployment/shop')
+  write(4, 1)
+  const { stderr } = await place.ends(0, 'deploy', '--component', 'pay')
+  expect([await versions(), stderr]).toEqual(['4 3', expect.stringContaining('shop does not run as its release')])
 })
 
 test('a deploy that only repeats a password which kubectl has set does not fail', async () => {

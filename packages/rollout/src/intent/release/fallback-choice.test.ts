@@ -116,7 +116,7 @@ test.each([
   })
   const release = expect.objectContaining({ number: 3, intent: { kind: 'deploy' }, operations: [] })
   expect(recovered).toEqual(
-    isRecovered ? { release, warning: expect.stringContaining('history is missing') } : undefined,
+    isRecovered ? { release, warning: expect.stringContaining('no recent release contains') } : undefined,
   )
 })
 

@@ -15,6 +15,7 @@ import {
   type UsableHistory,
   unfinishedReleases,
 } from '../../records/history.ts'
+import { withComponentsOf } from '../../records/present-release.ts'
 import type { Release } from '../../records/release.ts'
 import { rollbackTarget } from '../../records/rollback-destination.ts'
 import { verified } from '../../records/verdict-schema.ts'
@@ -115,25 +116,29 @@ export function runsWhole(
 }
 
 /**
- * Describes the running state as a release of its own if the history does not, because records were lost or damaged;
- * else returns `undefined`. That release has no `description`, since its source is unknown. `warning` tells in
+ * Describes the running state as a release of its own if the recent history does not, because records were lost or damaged, or
+ * kubectl has brought an earlier version back; else returns `undefined`. That release has no `description`, since its source is unknown. `warning` tells in
  * the plan why the history has no such release.
  */
 export async function recoverRelease(
   context: ChangeContext & Pick<Release, 'environment'>,
   /** `rendered` determines how the replicas of resources with the same id are updated. */
   seen: { readonly history: UsableHistory; readonly observation: Observation } & Pick<Plan, 'rendered' | 'intent'>,
+  scope?: RecoveryScope,
 ): Promise<{ readonly release: Release; readonly warning: string } | undefined> {
   const { target, clock, environment, holder, signal } = context
-  const { history, observation, rendered, intent } = seen
+  const { history, rendered, intent } = seen
   const { releases, damaged, nextNumber } = history
+  const own = seen.observation.resources.filter(({ component }) => scope?.only.includes(component) ?? true)
+  const observation = { ...seen.observation, resources: own }
   const isDamaged = damaged.length > 0 && observation.resources.length > 0
   if (!isDamaged && !hasUnrecorded({ observation, releases, rendered }, intent)) return undefined
 
-  const { resources, workloads } = observedState(observation, {
+  const found = observedState(observation, {
     applied: (await target.applied({ signal })).filter(({ id }) => !isFormerPolicy(id)),
     releases: [rendered, ...releases.toReversed().map(({ rendered }) => rendered)],
   })
+  const { resources, workloads } = scope ? withComponentsOf(found, scope.running, scope.only) : found
   const release: Release = {
     number: nextNumber,
     status: 'deployed',
@@ -151,6 +156,12 @@ export async function recoverRelease(
     verdict: { ...verified, outcome: 'not-verified' },
   }
   return { release, warning: lossWarning(history) }
+}
+
+/** A change of single components recovers only these. It takes the others from the `running` release, and so leaves them alone. */
+interface RecoveryScope {
+  readonly only: readonly string[]
+  readonly running: Rendered
 }
 
 interface Known {
@@ -185,8 +196,11 @@ function isLeftOver({ id, digest }: ObservedResource, { releases, rendered }: Kn
   return (wanted?.digest ?? digest) === digest && releases.some(({ operations }) => operations.some(isRemoval))
 }
 
-function lossWarning({ damaged }: UsableHistory): string {
+function lossWarning({ releases, damaged }: UsableHistory): string {
+  const undo = 'If this release fails, the current state is restored.'
+  if (releases.length > 0 && damaged.length === 0)
+    return `A version runs here that no recent release contains, as after \`kubectl rollout undo\`. ${undo}`
   const records = damaged.map(({ record }) => record).join(', ')
   const what = records === '' ? 'The release history is missing' : `The release history cannot be read (${records})`
-  return `${what}, so there is no record of what runs here. If this release fails, the current state is restored.`
+  return `${what}, so there is no record of what runs here. ${undo}`
 }

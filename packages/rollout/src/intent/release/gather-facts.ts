@@ -49,16 +49,17 @@ export async function gatherFacts(
   const seen = options.resumes
     ? await settledObservation(context, rendered.resources)
     : await target.observe({ wanted: rendered.resources, previous, signal })
-  const recovery = await recoverRelease(
-    { ...context, environment: wanted.environment },
-    { history: stored, observation: seen, rendered, intent },
-  )
   // A machine on which nothing runs needs the whole plan.
   const only = seen.isAllStopped ? undefined : wanted.only
   const mixed = only && withPresentOthers(stored.releases, seen, only)
   const releases = mixed ?? stored.releases
   const history = { ...stored, releases }
   const running = expectedRelease(releases)
+  const recovery = await recoverRelease(
+    { ...context, environment: wanted.environment },
+    { history: stored, observation: seen, rendered, intent },
+    only && running && stored.damaged.length === 0 ? { only, running: running.rendered } : undefined,
+  )
   // Under `up --watch`, treat an unresponsive program as a bug in the last edit, not as a migration.
   const ignoresMigrations = context.observe?.cutShort !== undefined
   const asSeen = await readSituation(context, { wanted, releases, observation: seen, ignoresMigrations })
