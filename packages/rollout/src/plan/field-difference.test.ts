@@ -221,3 +221,12 @@ test('a run of inserted arguments is one change, and shifts no other', () => {
   const changes = fieldDifference({ from: { args: [...'axyz'] }, to: { args: [...'abcdefxyz'] } })
   expect(changes).toEqual([{ path: 'args[1]', to: '["b","c","d","e","f"]' }])
 })
+
+test('the login in a header is masked', () => {
+  const probe = (value: string) => ({ httpHeaders: [{ name: 'Authorization', value }] })
+  const shown = (from: unknown, to: unknown) => JSON.stringify(fieldDifference({ from, to }))
+  const [first, second] = [btoa('ci:first'), btoa('ci:second')]
+  expect(shown(probe(`Basic ${first}`), probe(`Basic ${second}`))).not.toMatch(new RegExp(`${first}|${second}`))
+  expect(shown({}, probe(`Basic ${second}`))).not.toContain(second)
+  expect(shown({ title: 'Basic settings' }, { title: 'Basic Information' })).toContain('Basic Information')
+})

@@ -29,6 +29,9 @@ function maskedText(text: string): string {
   return document ? JSON.stringify(maskedValue(document)) : maskedLines(text.split('\n')).join('\n')
 }
 
+/** Matches the credentials of an `Authorization` header, as in the probe of a chart. A word of a sentence has no inner capital or digit. */
+const loginOfHeader = /(?<=\b(?:Basic|Bearer) )(?=.[a-z]*[A-Z\d])[\w.~+/=-]{8,}/g
+
 /**
  * Masks the rest of a line after the name of a secret, and all lines indented below such a line. The password of an
  * address is masked whatever its name. The value of a flag ends at the next flag.
@@ -37,7 +40,7 @@ export function maskedLines(lines: readonly string[]): string[] {
   const showsSecret = lines.some((line) => /^\s*(- )?["']?kind["']?:\s*["']?Secret\b/.test(line))
   let secretIndent = Number.POSITIVE_INFINITY
   return lines.map((whole) => {
-    const line = whole.replaceAll(passwordOfAddress, masked)
+    const line = whole.replaceAll(passwordOfAddress, masked).replaceAll(loginOfHeader, masked)
     const indent = line.search(/\S/)
     if (indent < 0) return line
     if (indent > secretIndent) return `${line.slice(0, indent)}${masked}`
