@@ -42,6 +42,13 @@ test('a release is not compared with one that was rolled back', () => {
   expect(releaseChanges(last, [release(1, { api: { replicas: 1 } }), failed, last])).toEqual(['api: replicas 1 → 2'])
 })
 
+test('nor is it compared with a cancelled one that the rollback has undone too', () => {
+  const cancelled = release(2, { api: { replicas: 8 } }, { status: 'interrupted' })
+  const failed = release(3, { api: { replicas: 9 } }, { status: 'rolled-back' })
+  const last = release(4, { api: { replicas: 1 } })
+  expect(releaseChanges(last, [release(1, { api: { replicas: 1 } }), cancelled, failed, last])).toEqual([])
+})
+
 test.each([
   [apply('processes/api', { path: 'content', to: '"ab"' }, { path: 'file api.js', to: 'ab' }), 'api.js'],
   [apply('processes/api', { path: 'config.toml', to: '0123456789ab' }), 'config.toml'],

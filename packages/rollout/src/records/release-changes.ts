@@ -60,8 +60,11 @@ function followsRemoval({ number }: Release, releases: readonly Release[]): bool
 
 /** Returns the components as they were last deployed before a release. */
 function componentsBefore(release: Release, releases: readonly Release[]): ReadonlyMap<string, unknown> | undefined {
-  const earlier = releases.findLast(
-    ({ number, status, intent }) => number < release.number && status !== 'rolled-back' && intent.kind !== 'remove',
+  const before = releases.filter(({ number, intent }) => number < release.number && intent.kind !== 'remove')
+  // A rollback also undoes the releases that were cut off before the failed one.
+  const undoneUpTo = before.findLast(({ status }) => status === 'rolled-back')?.number ?? 0
+  const earlier = before.findLast(
+    ({ number, status }) => status !== 'rolled-back' && !(cutOffStatuses.includes(status) && number < undoneUpTo),
   )
   const components = componentsOf(earlier)
   const isSecondPart = release.intent.kind === 'deploy' && release.intent.completes !== undefined
