@@ -116,7 +116,8 @@ test('`windlass stop` also stops the container by which compose has replaced a s
 function startValidator(place: Place, script: string) {
   const command = ['sh', '-c', `${script}; node --eval "$$0" & wait`, nodeProgram]
   place.write('signer/key', validatorKey)
-  const facts = { ...nodeChain.facts, signers: { get: '/{height}', value: 'key' } }
+  const validators = { ...nodeChain.facts.validators, id: 'key' }
+  const facts = { ...nodeChain.facts, validators, signers: { get: '/{height}', value: 'key' } }
   const chains = { signer: { ...nodeChain, facts, lastVote: false, services: ['signer'], signs: true } }
   place.write('windlass.yaml', JSON.stringify({ name: 'shop', components: { all: { kind: 'compose', chains } } }))
   return startShop(place, { signer: { ...service, command, volumes: ['./signer:/data'] } })
