@@ -117,8 +117,8 @@ export function runsWhole(
 
 /**
  * Describes the running state as a release of its own if the recent history does not, because records were lost or damaged, or
- * kubectl has brought an earlier version back; else returns `undefined`. That release has no `description`, since its source is unknown. `warning` tells in
- * the plan why the history has no such release.
+ * kubectl has brought an earlier version back; else returns `undefined`. That release has no `description`, since its source is
+ * unknown. `warning` tells in the plan why the history has no such release.
  */
 export async function recoverRelease(
   context: ChangeContext & Pick<Release, 'environment'>,
