@@ -45,7 +45,7 @@ async function stopUndescribed(home: Home, choice: ReplicasToStop): Promise<void
   }
 }
 
-/** Whoever stops a replica also means the container that compose runs in its place. */
+/** Also stops any container that compose runs in place of a replica. */
 async function stopInstancesOfCompose(home: Home, { launch: { container }, care }: DesiredReplica): Promise<void> {
   if (container?.compose === undefined) return
   const { runtime, compose } = container
